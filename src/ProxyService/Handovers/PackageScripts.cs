@@ -29,7 +29,7 @@ internal static class PackageScripts
             // Any user can give a setuid program that name and variable, but not that file or root's real id.
             return Path.GetFileName(new FileInfo(process + "/exe").LinkTarget) is "systemctl" or "systemctl (deleted)"
                 && File.ReadAllText(process + "/status").Contains("\nUid:\t0\t", StringComparison.Ordinal)
-                && File.ReadAllText(process + "/cmdline").Split('\0').Intersect(["stop", "restart", "try-restart"]).Any()
+                && File.ReadAllText(process + "/cmdline").Split('\0').Intersect(["start", "stop", "restart", "try-restart"]).Any()
                 && File.ReadAllText(process + "/environ").Contains("DPKG_MAINTSCRIPT_NAME=", StringComparison.Ordinal);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

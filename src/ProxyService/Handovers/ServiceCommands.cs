@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Folders;
@@ -15,6 +16,7 @@ namespace VersionManager.ProxyService.Handovers;
 /// versions keep their states, and none takes another's clients.</summary>
 internal sealed class ServiceCommands(
     HandoverTable table,
+    SystemdUnits units,
     StoppedServices stopped,
     RestoreMarks restores,
     VersionTable versions,
@@ -67,11 +69,14 @@ internal sealed class ServiceCommands(
         if (await reconciler.WaitForRoleAsync(key, cancellation) is { } error)
             throw new RefusalException(ProblemCode.HookFailed, error);
         await reconciler.WaitForRoutesAsync(cancellation);
-        if (!restores.IsRestored(key))
-            return;
-        // The older version has writes that the restore has undone.
-        await follow.UnfollowAsync(key, cancellation);
-        restores.Forget(key);
+        if (restores.IsRestored(key))
+        {
+            // The older version has writes that the restore has undone.
+            await follow.UnfollowAsync(key, cancellation);
+            restores.Forget(key);
+        }
+        if (wasStopped)
+            await CheckEditsAsync(key, cancellation);
 
         bool IsOpen() => versions.View.TrafficOf(application).Open is { } open && versions.View.Serves(new(application, open));
 
@@ -105,7 +110,7 @@ internal sealed class ServiceCommands(
     public async Task ReloadAsync(string application, CancellationToken cancellation)
     {
         ReleaseKey key = RequireActive(application);
-        if (!File.Exists(Path.Combine(store.Require(key).Tree, ReloadScript)))
+        if (!CanReload(key))
             throw new RefusalException(
                 ProblemCode.HookMissing,
                 $"{key} cannot be reloaded. It has its configuration from its release.",
@@ -158,6 +163,30 @@ internal sealed class ServiceCommands(
         restores.NoteStop(application);
         await reconciler.WaitForRoutesAsync(cancellation);
     }
+
+    // The start fails once for each edit, and the server keeps running. A failure would interrupt a package's upgrade.
+    private async Task CheckEditsAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        if (table.OriginOf(key.Application) is not { Plan: { Unit: { } name } plan } || PackageScripts.IsCalling())
+            return;
+        IEnumerable<string> files = HostEdits.FilesOf(
+            plan.Variables ?? new Dictionary<string, string>(),
+            table.DataOf(key.Application)?.Kind,
+            await units.ReadAsync(key.Application, name, cancellation)
+        );
+        if (HostEdits.FindNew(files, SystemdUnits.MarkerOf(name)) is not { } edited)
+            return;
+        UnitDiffers?.Invoke();
+        if (!CanReload(key) || !edited.EndsWith(".conf", StringComparison.Ordinal) || ReleaseRules.Covers("/etc/systemd", edited))
+            throw new RefusalException(
+                ProblemCode.HandoverBlocked,
+                $"{key} runs, but without the edit of {edited}.",
+                "Make that change with the server's own commands, Set-AppSetting or a new release."
+            );
+        await ReloadAsync(key.Application, cancellation);
+    }
+
+    private bool CanReload(ReleaseKey key) => File.Exists(Path.Combine(store.Require(key).Tree, ReloadScript));
 
     private async Task CheckRestoreAsync(ReleaseKey key, CancellationToken cancellation)
     {

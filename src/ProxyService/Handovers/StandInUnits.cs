@@ -115,6 +115,9 @@ internal sealed class StandInUnits(
             // Debian's postgresql.service does not start a cluster that the recipe has disabled.
             foreach (string whole in unit["PartOf"].Split(' ', StringSplitOptions.RemoveEmptyEntries))
                 SystemdUnits.WriteDropIn(whole, WantsOf(name), $"[Unit]\nWants={name}\n");
+            // The import has edited the configuration itself.
+            if (!Stands(name) && File.Exists(SystemdUnits.MarkerOf(name)))
+                HostEdits.Acknowledge(SystemdUnits.MarkerOf(name));
             SystemdUnits.WriteDropIn(name, DropIn, text);
             await shell.RunAsync(application, ["systemctl", "daemon-reload"], cancellation);
         }

@@ -141,6 +141,9 @@ internal sealed class SystemdUnits(HostShell shell)
         File.Delete(PermitOf(unit));
     }
 
+    /// <summary>The file whose presence blocks a unit.</summary>
+    public static string MarkerOf(string unit) => Path.Combine(FolderOf(unit), Marker);
+
     private static void RemoveMarker(string unit)
     {
         if (!Directory.Exists(FolderOf(unit)))

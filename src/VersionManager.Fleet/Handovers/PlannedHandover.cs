@@ -76,7 +76,7 @@ internal sealed record PlannedHandover(VmNode Node, string Application, Handover
         foreach (string line in (Plan.Folders ?? []).Select(Describe).Concat(Plan.Changes ?? []))
             yield return line;
         if (Request.Kind == HandoverKind.Import && Plan.Unit is not null)
-            yield return $"A drop-in keeps {service} from starting until Export-AppVersion.";
+            yield return $"Until Export-AppVersion, a drop-in makes {service} start and stop the guest.";
         yield return "New TCP connections wait during the restart. Open ones are closed.";
         if (Request.Kind == HandoverKind.Export && !HoldsSockets)
             yield return "Clients of a Unix socket get errors meanwhile.";

@@ -22,7 +22,7 @@ internal static class InPlaceExport
     {
         Dictionary<string, string> variables = new(plan.Variables ?? new Dictionary<string, string>());
         // Patroni connects to the socket before it promotes its server, and so would wait for itself.
-        if (plan.Unit is not null && hook["IMPORTED_PATRONI"] is null)
+        if (plan.Unit is not null && hook["IMPORTED_PATRONI"] is null && !HasStickySocket(hook))
             variables[SocketHold] = "hidden";
         if (IsAsked(hook))
             variables[Request] = "1";
@@ -54,4 +54,10 @@ internal static class InPlaceExport
         variables["EXPORT_ADVICE"] = string.Join('\n', lines.Where(line => !string.IsNullOrEmpty(line)));
         return plan with { Variables = variables };
     }
+
+    // In a folder such as /tmp, the server could not replace root's link to the listener that holds the clients.
+    private static bool HasStickySocket(Hook hook) =>
+        (hook["VM_SOCKETS"] ?? "")
+            .Split(':', StringSplitOptions.RemoveEmptyEntries)
+            .Any(socket => HostFiles.Status(Path.GetDirectoryName(socket))?.Permissions.HasFlag(UnixFileMode.StickyBit) == true);
 }

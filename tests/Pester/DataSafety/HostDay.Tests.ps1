@@ -14,6 +14,7 @@ BeforeDiscovery {
         @{ Job = 'restore_archive'; Result = 'before_archive', 'after_restore' }
         @{ Job = 'renew_certificate'; Result = , 'renewed' }
         @{ Job = 'change_access'; Result = 'admitted', 'rejected' }
+        @{ Job = 'edit_configuration'; Result = 'applied or refused', 'before_edit', 'active' }
         @{ Job = 'rotate_logs'; Result = , 'rotated' }
         @{ Job = 'update_package'; Result = 'before_update', 'restarted', 'active' }
     )

@@ -100,7 +100,7 @@ public sealed class PostgresqlHostEditTests
     [InlineData("/opt/tls/live/a.key", "/opt/tls/archive/a1.key", "/opt/tls/live /opt/tls/archive")]
     [InlineData($"{Home}/tls/a.key", null, $"{Home}/tls")]
     [InlineData("/var/lib/a.key", null, "")]
-    [InlineData("/usr/local/tls/a.key", null, "")]
+    [InlineData("/usr/lib/ssl/a.key", null, "")]
     public void Import_CertificateOutsideEtc_SharesItsFolderReadOnly(string file, string? target, string folders) =>
         Assert.Equal(
             folders,

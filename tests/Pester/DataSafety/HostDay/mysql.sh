@@ -2,6 +2,7 @@
 # Debian's MariaDB, for jobs.sh.
 unit=mariadb awaited=mariadb.service package=mariadb-server process=mariadbd user=mysql rotation=mariadb
 data=/var/lib/mysql socket=/run/mysqld/mysqld.sock tls=(-connect 127.0.0.1:3306 -starttls mysql)
+configuration=/etc/mysql/mariadb.conf.d/70-day.cnf edit='max_connections = 77'
 
 sql() { mariadb -Ne "$1"; }
 
@@ -23,6 +24,7 @@ read_keys() { sql 'SELECT name FROM shop.written ORDER BY 1'; }
 delete_keys() { sql 'DELETE FROM shop.written'; }
 flush_keys() { :; }
 reload_certificate() { sql 'FLUSH SSL'; }
+has_edit() { [[ $(sql 'SELECT @@max_connections') = 77 ]]; }
 admit() { sql "CREATE USER $1@localhost IDENTIFIED VIA unix_socket"; }
 reject() { sql "DROP USER $1@localhost"; }
 log_in() { runuser -u "$1" -- mariadb -e 'DO 0'; }

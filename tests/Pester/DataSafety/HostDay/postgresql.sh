@@ -3,6 +3,7 @@
 unit=postgresql@15-main awaited=postgresql.service package=postgresql-15 process=postgres user=postgres rotation=postgresql-common
 data=/var/lib/postgresql/15/main socket=/run/postgresql/.s.PGSQL.5432 tls=(-connect 127.0.0.1:5432 -starttls postgres)
 rules=/etc/postgresql/15/main/pg_hba.conf
+configuration=/etc/postgresql/15/main/postgresql.conf edit='shared_buffers = 77MB'
 
 sql() { runuser -u postgres -- psql -XqAtc "$1"; }
 
@@ -20,6 +21,7 @@ read_keys() { sql 'SELECT name FROM written ORDER BY 1'; }
 delete_keys() { sql 'DELETE FROM written'; }
 flush_keys() { :; }
 reload_certificate() { systemctl reload postgresql; }
+has_edit() { [[ $(sql 'SHOW shared_buffers') = 77MB ]]; }
 admit() { sql "CREATE ROLE $1 LOGIN"; }
 
 # The server applies a reload a moment after the signal.

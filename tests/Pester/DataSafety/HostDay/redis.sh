@@ -2,6 +2,7 @@
 # Debian's Redis, for jobs.sh.
 unit=redis-server awaited=redis-server.service package=redis-server process=redis-server user=redis rotation=redis-server
 data=/var/lib/redis socket=/run/redis/redis-server.sock tls=(-connect 127.0.0.1:6380)
+configuration=/etc/redis/redis.conf edit='maxclients 777'
 
 cli() { redis-cli -e -s $socket "$@"; }
 
@@ -18,6 +19,7 @@ read_keys() { cli KEYS '*' | sort; }
 delete_keys() { cli FLUSHALL >/dev/null; }
 flush_keys() { cli SAVE; }
 reload_certificate() { cli CONFIG SET tls-cert-file "$certificate" tls-key-file "$key"; }
+has_edit() { cli CONFIG GET maxclients | grep -x 777 >/dev/null; }
 admit() { usermod -aG redis "$1"; }
 reject() { gpasswd -d "$1" redis; }
 log_in() { runuser -u "$1" -- redis-cli -e -s $socket PING; }

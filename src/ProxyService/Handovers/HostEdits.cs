@@ -1,0 +1,58 @@
+using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Folders;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>Finds edits of an imported service's configuration on the host. A guest has its own, so a restart would ignore them.</summary>
+internal static class HostEdits
+{
+    private static readonly EnumerationOptions Search = new()
+    {
+        RecurseSubdirectories = true,
+        MaxRecursionDepth = 2,
+        AttributesToSkip = FileAttributes.ReparsePoint,
+    };
+
+    /// <summary>The files in /etc that configure a service, as far as its import and its unit name them.</summary>
+    /// <param name="variables">Those of the import's plan.</param>
+    /// <param name="kind">Its recipe; null for none.</param>
+    /// <param name="unit">Its unit.</param>
+    public static IEnumerable<string> FilesOf(IReadOnlyDictionary<string, string> variables, ServerKind? kind, UnitStatus unit)
+    {
+        IEnumerable<string> ofServer = kind switch
+        {
+            ServerKind.Postgresql => FilesIn(Path.GetDirectoryName(variables.GetValueOrDefault("IMPORTED_CONFIG")), "*.conf"),
+            ServerKind.Mysql => FilesIn("/etc/mysql", "*.cnf").Append("/etc/my.cnf"),
+            ServerKind.Redis => [variables.GetValueOrDefault("ORIGIN_CONFIG", ""), variables.GetValueOrDefault("ORIGIN_ACL", "")],
+            _ => [],
+        };
+        IEnumerable<string> ofVariables =
+            from directive in unit.Directives
+            where directive.Name == "EnvironmentFile"
+            select directive.Value.TrimStart('-').Replace("%p", unit.Id.Split('@')[0].Replace(".service", "", StringComparison.Ordinal), StringComparison.Ordinal);
+        return ofServer
+            .Concat(ofVariables)
+            .Concat(unit.Directives.Select(directive => directive.File))
+            .Where(file => ReleaseRules.Covers("/etc", file))
+            .Distinct();
+    }
+
+    /// <summary>The first of some files that was edited since the last call, or since the import; null for none.</summary>
+    /// <param name="files">The files.</param>
+    /// <param name="marker">A file whose modification time records that call.</param>
+    public static string? FindNew(IEnumerable<string> files, string marker)
+    {
+        if (!File.Exists(marker))
+            return null;
+        DateTime seen = File.GetLastWriteTimeUtc(marker);
+        string? edited = files.FirstOrDefault(file => File.GetLastWriteTimeUtc(file) > seen);
+        Acknowledge(marker);
+        return edited;
+    }
+
+    /// <summary>Makes earlier edits count as seen.</summary>
+    public static void Acknowledge(string marker) => File.SetLastWriteTimeUtc(marker, DateTime.UtcNow);
+
+    private static string[] FilesIn(string? folder, string pattern) =>
+        Directory.Exists(folder) && ReleaseRules.Covers("/etc", folder) ? Directory.GetFiles(folder, pattern, Search) : [];
+}

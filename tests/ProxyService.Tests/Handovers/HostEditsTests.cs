@@ -1,0 +1,44 @@
+using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Handovers;
+
+namespace VersionManager.ProxyService.Tests.Handovers;
+
+public sealed class HostEditsTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("vm-edits-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public void FilesOf_AreTheServersAndTheUnitsInEtc()
+    {
+        UnitStatus unit = UnitStatus.Parse("Id=cache@one.service") with
+        {
+            Directives =
+            [
+                new("/lib/systemd/system/cache@.service", "Service", "EnvironmentFile", "-/etc/default/%p"),
+                new("/etc/systemd/system/cache@.service.d/limits.conf", "Service", "LimitNOFILE", "9"),
+            ],
+        };
+        Dictionary<string, string> variables = new() { ["ORIGIN_CONFIG"] = "/etc/cache.conf", ["ORIGIN_ACL"] = "/var/lib/acl" };
+
+        Assert.Equal(
+            ["/etc/cache.conf", "/etc/default/cache", "/etc/systemd/system/cache@.service.d/limits.conf"],
+            HostEdits.FilesOf(variables, ServerKind.Redis, unit)
+        );
+    }
+
+    [Fact]
+    public void FindNew_ReportsAnEditOnce()
+    {
+        (string marker, string file) = ($"{_folder}/marker", $"{_folder}/file");
+        foreach ((string path, int minutes) in new[] { (marker, -2), (file, -1) })
+        {
+            File.WriteAllText(path, "");
+            File.SetLastWriteTimeUtc(path, DateTime.UtcNow.AddMinutes(minutes));
+        }
+
+        Assert.Equal(file, HostEdits.FindNew([$"{_folder}/missing", file], marker));
+        Assert.Null(HostEdits.FindNew([file], marker));
+    }
+}
