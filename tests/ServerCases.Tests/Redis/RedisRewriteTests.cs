@@ -36,6 +36,73 @@ public sealed class RedisRewriteTests : IAsyncDisposable
         );
     }
 
+    [Theory]
+    [InlineData(Debian, "", "")]
+    [InlineData(Debian, "old", "")]
+    [InlineData(Latest, "old", "user default on >old ~* &* +@all")]
+    public async Task Crash_AfterARewrittenPassword_AdmitsOnlyThat(RedisBuild build, string declared, string user)
+    {
+        Guest guest = await _application.StartAsync(ReleaseOf(build, user).WithPassword(declared));
+        await guest.SendAsync("CONFIG SET requirepass 'new 1kb'", "CONFIG REWRITE");
+
+        await _application.StartAsync(guest);
+
+        Assert.Contains("NOAUTH", (await guest.TrySendAsync("PING"))[^1], StringComparison.Ordinal);
+        Assert.Equal("PONG", (await guest.TrySendAsync("AUTH 'new 1kb'", "PING"))[^1]);
+    }
+
+    [Fact]
+    public async Task Start_PasswordDeclaredAfterARewrite_ForgetsTheRewrittenOne()
+    {
+        Guest guest = await _application.StartAsync(ReleaseOf(Debian).WithPassword("old"));
+        await guest.SendAsync("CONFIG SET requirepass new", "CONFIG REWRITE");
+        await _application.RestartAsync("1.0");
+
+        foreach (string declared in new[] { "third", "old" })
+        {
+            _application.Settings["REDIS_PASSWORD"] = declared;
+            await _application.RestartAsync("1.0");
+
+            string[] responses = await guest.TrySendAsync("AUTH new", $"AUTH {declared}");
+            Assert.Equal(["WRONGPASS", "OK"], responses[^2..].Select(line => line.Split(' ')[0]));
+        }
+    }
+
+    [Theory]
+    [InlineData("bind *", "bind '127.0.0.1 -::1'")]
+    [InlineData("bind 127.0.0.1 -::1", "requirepass new")]
+    public async Task Crash_AfterARewriteOfALocalServer_AdmitsNoOtherHost(string declared, string change)
+    {
+        Guest guest = await _application.StartAsync(
+            ReleaseOf(Debian, declared, declared == "bind *" ? "" : "protected-mode yes").WithoutPassword()
+        );
+        await guest.SendAsync($"CONFIG SET {change}", "CONFIG REWRITE");
+
+        await _application.StartAsync(guest);
+
+        Assert.Equal("127.0.0.1 -::1", (await guest.TrySendAsync("AUTH new", "CONFIG GET bind"))[^1]);
+    }
+
+    [Fact]
+    public async Task Activate_RightAfterARewrite_DoesNotKeepTheSuspendedCandidacy()
+    {
+        const string Get = "CONFIG GET cluster-replica-no-failover";
+        const string Rewrites = $"while redis-cli {Get} | grep -q yes; do redis-cli CONFIG REWRITE; sleep 0.04; done; echo ended";
+        Guest guest = await _application.StartAsync(ReleaseOf(Debian, "cluster-enabled yes").WithoutPassword());
+        await guest.StartAsync();
+        await guest.WaitForResponseAsync(Get, "yes");
+        await using (RunningCommand rewrites = guest.Start(["sh", "-c", Rewrites]))
+        {
+            await rewrites.WaitForOutputAsync("OK");
+            await _application.SetRoleAsync(guest, isActive: true);
+            await rewrites.WaitForOutputAsync("ended");
+        }
+
+        await _application.RestartAsync("1.0");
+
+        Assert.Equal("no", (await guest.SendAsync(Get))[^1]);
+    }
+
     [Fact]
     public async Task Switch_AfterARewriteAndARestart_CopiesTheSettingAndTheUser()
     {

@@ -56,6 +56,12 @@ internal sealed partial record Bind(
             options.Hook["VM_LOOPBACK_CLIENTS"] is not null
         );
 
+    /// <summary>The server takes a bind that CONFIG REWRITE has saved literally.</summary>
+    public static bool ListensLocally(Options options) =>
+        StateFolder.ReadSettings(options.Own.Carried).TryGetValue("bind", out string? saved)
+            ? (Of(options) with { Stated = saved, IsExact = true }).IsLocal
+            : Of(options).IsLocal;
+
     public static bool IsWildcard(string addresses) =>
         addresses.Split(' ').Any(word => word.TrimStart('-') is "" or "*" or "0.0.0.0");
 

@@ -10,14 +10,16 @@ namespace VersionManager.Recipes.Redis.Instance;
 /// Keeps what CONFIG REWRITE saves. The server gets a file for that purpose, and the settings that differ there become carried
 /// ones. So they last through restarts and switches, and the recipe's own directives never do.
 /// </summary>
-internal sealed partial class ConfigRewrites(StateFolder state)
+internal sealed partial class ConfigRewrites(Options options)
 {
     private const string Header =
         "# CONFIG REWRITE fills in these names, and the recipe moves the changes to carried-settings.\n";
     private const string BufferLimit = "client-output-buffer-limit";
 
     private readonly Lock _lock = new();
-    private readonly string _claimed = $"{state.Rewritten}.claimed";
+    private readonly StateFolder _state = options.Own;
+    private readonly SavedPassword _password = new(options);
+    private readonly string _claimed = $"{options.Own.Rewritten}.claimed";
 
     /// <summary>The settings of a rewritten file that differ from those of the next start, as CONFIG GET prints them.</summary>
     public static Dictionary<string, string> FindChanges(string raw, Dictionary<string, string> present)
@@ -45,10 +47,10 @@ internal sealed partial class ConfigRewrites(StateFolder state)
         lock (_lock)
         {
             bool hasFound = false;
-            while (File.Exists(_claimed) || Files.ReadOrEmpty(state.Rewritten).Contains("\ndir ", StringComparison.Ordinal))
+            while (File.Exists(_claimed) || Files.ReadOrEmpty(_state.Rewritten).Contains("\ndir ", StringComparison.Ordinal))
             {
                 if (!File.Exists(_claimed))
-                    File.Move(state.Rewritten, _claimed);
+                    File.Move(_state.Rewritten, _claimed);
                 ListNames();
                 Carry(RawText.ReadFile(_claimed));
                 File.Delete(_claimed);
@@ -63,15 +65,15 @@ internal sealed partial class ConfigRewrites(StateFolder state)
     {
         lock (_lock)
         {
-            if (new FileInfo(state.Rewritten) is { Exists: true, Length: > 0 })
+            if (new FileInfo(_state.Rewritten) is { Exists: true, Length: > 0 })
                 return;
-            string draft = $"{state.Rewritten}.new";
-            IEnumerable<string> names = StateFolder.ReadPairs(state.Initial).Keys.Where(IsKept);
+            string draft = $"{_state.Rewritten}.new";
+            IEnumerable<string> names = StateFolder.ReadPairs(_state.Initial).Keys.Where(IsKept);
             File.Delete(draft);
             RawText.WriteFile(draft, $"{Header}{string.Join('\n', names.Concat([BufferLimit, BufferLimit]))}\n");
-            File.Delete(state.Rewritten);
+            File.Delete(_state.Rewritten);
             // Unlike a rename, this cannot replace a file that the server has just written.
-            _ = Libc.Link(draft, state.Rewritten);
+            _ = Libc.Link(draft, _state.Rewritten);
             File.Delete(draft);
         }
     }
@@ -80,7 +82,11 @@ internal sealed partial class ConfigRewrites(StateFolder state)
     public void Reset()
     {
         Collect();
-        RawText.WriteFile(state.Rewritten, "");
+        RawText.WriteFile(_state.Rewritten, "");
+        // Otherwise a return to the earlier declaration would revive a revoked password.
+        Dictionary<string, string> carried = StateFolder.ReadSettings(_state.Carried);
+        if (_password.WithoutOutdated(carried) is var current && current.Count < carried.Count)
+            StateFolder.WriteSettings(_state.Carried, current);
     }
 
     private static bool IsKept(string name) => name != "tls-port" && !SettingsFacts.Ignored().IsMatch(name);
@@ -103,15 +109,26 @@ internal sealed partial class ConfigRewrites(StateFolder state)
 
     private void Carry(string raw)
     {
-        Dictionary<string, string> carried = StateFolder.ReadSettings(state.Carried);
-        Dictionary<string, string> present = StateFolder.ReadSettings(state.Initial);
+        Dictionary<string, string> carried = _password.WithoutOutdated(StateFolder.ReadSettings(_state.Carried));
+        Dictionary<string, string> present = StateFolder.ReadSettings(_state.Initial);
         foreach ((string name, string value) in carried)
             present[name] = value;
-        foreach (string name in StateFolder.ReadPairs(state.Suspended).Keys)
+        foreach (string name in StateFolder.ReadPairs(_state.Suspended).Keys)
             present.Remove(name);
         foreach ((string name, string value) in FindChanges(raw, present))
             carried[name] = value;
+        // The server writes no line for these two while they have their defaults.
+        ILookup<string, string> lines = ConfigFile.Lines(raw).ToLookup(line => line.Name, line => line.Text);
+        string bind = ValueOf(lines["bind"].LastOrDefault("* -::*"));
+        if (bind != present.GetValueOrDefault("bind", bind))
+            carried["bind"] = bind;
+        string password = Words.Unquote(lines[SavedPassword.Name].LastOrDefault("\"\""));
+        if (password != carried.GetValueOrDefault(SavedPassword.Name, ""))
+        {
+            new DeclaredUsers(options).SavePassword(password);
+            _password.AddTo(carried, password);
+        }
         if (carried.Count > 0)
-            StateFolder.WriteSettings(state.Carried, carried);
+            StateFolder.WriteSettings(_state.Carried, carried);
     }
 }

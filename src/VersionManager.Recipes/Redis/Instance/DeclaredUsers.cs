@@ -20,12 +20,11 @@ internal sealed class DeclaredUsers(Options options)
 
     /// <summary>Whether <see cref="All"/> closes the default user. This hashes nothing, and so does not load OpenSSL.</summary>
     public bool HasPassword =>
-        options.Config.Users.TryGetValue("default", out string? rules) ? !IsOpen(rules) : options.Password != "";
+        options.Config.Users.TryGetValue("default", out string? rules) ? !IsOpen(rules) : options.DeclaredPassword != "";
 
     public static string Hash(string raw) => Convert.ToHexStringLower(SHA256.HashData(RawText.Encoding.GetBytes(raw)));
 
-    public static string Unrestricted(string name, string password) =>
-        $"{name} on {(password.Length > 0 ? $"#{Hash(password)}" : "nopass")} ~* &* +@all";
+    public static string Unrestricted(string name, string password) => $"{name} on {PasswordRule(password)} ~* &* +@all";
 
     /// <summary>Except for Redis 8, a server applies the default user's rules to the transactions that it loads.</summary>
     public static bool LosesWrites(Info server, string appendOnly, string rules) =>
@@ -52,12 +51,11 @@ internal sealed class DeclaredUsers(Options options)
     public Dictionary<string, string> All()
     {
         Dictionary<string, string> users = new(options.Config.Users);
-        string required = options.User == "default" ? options.Password : options.Config["requirepass"] ?? "";
+        string required = options.User == "default" ? options.DeclaredPassword : options.Config["requirepass"] ?? "";
         if (required.Length > 0 && IsOpen(users.GetValueOrDefault("default", "")))
             throw new HookException($"{PasswordWithNopass.Of()}");
-        // Creating the hooks' user must not leave a server open that looks password-protected.
-        Add("default", required.Length > 0 ? required : options.Password);
-        Add(options.User, options.Password);
+        Add("default", options.DefaultPassword);
+        Add(options.User, options.DeclaredPassword);
         return users;
 
         void Add(string name, string password) => users.TryAdd(name, Unrestricted(name, password));
@@ -76,12 +74,24 @@ internal sealed class DeclaredUsers(Options options)
             bool isUsable = name != options.User || Admits(saved.GetValueOrDefault(name, ""), options.Password);
             if (isUsable && known.TryGetValue(name, out string? origin) && origin.Split(' ')[0] == HashOf(declaration))
                 _unchanged[name] = origin;
+            else if (name == "default" && new SavedPassword(options).Read(options.Own) is string password)
+                saved[name] = WithPassword(declaration, password);
             else
                 saved[name] = declaration;
         }
         // A file that the server has saved stays as it is, so that a start needs no free space.
         if (_unchanged.Count < declared.Count)
-            StateFolder.Write(file, string.Concat(saved.Values.Order(StringComparer.Ordinal).Select(user => $"user {user}\n")));
+            WriteFile(saved);
+    }
+
+    /// <summary>Does to the saved default user what requirepass does, also if the server has crashed since.</summary>
+    public void SavePassword(string password)
+    {
+        Dictionary<string, string> saved = ReadFile(options.Config.AclFile);
+        if (!saved.TryGetValue("default", out string? rules))
+            return;
+        saved["default"] = WithPassword(rules, password);
+        WriteFile(saved);
     }
 
     /// <summary>Notes what the declarations have resulted in, so that hooks can tell that from changes at run time.</summary>
@@ -93,5 +103,22 @@ internal sealed class DeclaredUsers(Options options)
                     user => user.Key,
                     user => _unchanged.GetValueOrDefault(user.Key) ?? $"{HashOf(user.Value)} {rules.GetValueOrDefault(user.Key)}"
                 )
+        );
+
+    private static string PasswordRule(string password) => password.Length > 0 ? $"#{Hash(password)}" : "nopass";
+
+    private static string WithPassword(string rules, string password) =>
+        string.Join(
+            ' ',
+            rules
+                .Split(' ')
+                .Where(rule => rule is not ("nopass" or ['#' or '>' or '<' or '!', ..]))
+                .Append(PasswordRule(password))
+        );
+
+    private void WriteFile(Dictionary<string, string> users) =>
+        StateFolder.Write(
+            options.Config.AclFile,
+            string.Concat(users.Values.Order(StringComparer.Ordinal).Select(user => $"user {user}\n"))
         );
 }

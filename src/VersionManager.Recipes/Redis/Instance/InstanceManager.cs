@@ -33,7 +33,7 @@ internal sealed class InstanceManager
         (_options, _state) = (options, options.Own);
         (_files, _users, _role, _sentinel) = (new(options), new(options), new(options), new(options));
         (_idle, _trackers) = (new(options), new(options.Index));
-        (_rewrites, _log) = (new(_state), new(options));
+        (_rewrites, _log) = (new(options), new(options));
         _supervisor = new Supervisor(Launch, StopEventually);
     }
 
@@ -87,7 +87,7 @@ internal sealed class InstanceManager
             Request.Carry => () => _files.Carry(argument.Split(' ')[0], argument.Split(' ', 2)[1]),
             Request.Transient => () => File.WriteAllText(_state.Transient, ""),
             Request.Lock => () => WithServer(WriteLock.Lock),
-            Request.Unlock => () => WithServer(Candidacy.Restore, WriteLock.Unlock),
+            Request.Unlock => () => WithServer(RestoreCandidacy, WriteLock.Unlock),
             Request.TrackRole => () => WithServer(server => _role.Save(server, startsTracking: true)),
             Request.Join => () => Restart(Kill, () => _files.Join(argument)),
             Request.Isolate when !File.Exists(_state.Isolated) => () => Restart(StopOrFail, () => _files.SetIsolated(true)),
@@ -162,9 +162,11 @@ internal sealed class InstanceManager
     private void Keep(string cutover)
     {
         if (File.Exists(_state.Suspended))
-            WithServer(Candidacy.Restore);
+            WithServer(RestoreCandidacy);
         _files.Keep(cutover);
     }
+
+    private void RestoreCandidacy(Server server) => Candidacy.Restore(server, () => Attempt(SaveRewrite));
 
     // Without an ACL file, a host's server would also have saved its users.
     private void SaveRewrite()

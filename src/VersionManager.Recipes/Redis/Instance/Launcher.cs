@@ -35,10 +35,11 @@ internal sealed class Launcher(Options options)
             _ when value.Length == 0 => [$"{name} \"\""],
             "save" => ["save \"\"", .. value.Split(' ').Chunk(2).Select(point => $"save {string.Join(' ', point)}")],
             "client-output-buffer-limit" => value.Split(' ').Chunk(4).Select(limit => $"{name} {string.Join(' ', limit)}"),
-            "oom-score-adj-values" or "latency-tracking-info-percentiles" or "shutdown-on-sigint" or "shutdown-on-sigterm" =>
-            [
-                $"{name} {value}",
-            ],
+            "bind"
+            or "oom-score-adj-values"
+            or "latency-tracking-info-percentiles"
+            or "shutdown-on-sigint"
+            or "shutdown-on-sigterm" => [$"{name} {value}"],
             _ => [$"{name} {Words.Quote(value)}"],
         };
 
@@ -47,7 +48,9 @@ internal sealed class Launcher(Options options)
     private List<string> Lines(bool isLocked)
     {
         ConfigFile config = options.Config;
-        Dictionary<string, string> carried = StateFolder.ReadSettings(options.Own.Carried);
+        Dictionary<string, string> carried = new SavedPassword(options).WithoutOutdated(
+            StateFolder.ReadSettings(options.Own.Carried)
+        );
         var bind = Bind.Of(options);
         options.Hook.Report(bind.Check());
         List<string> lines = ["appendonly yes", "appendfsync always"];
@@ -61,10 +64,10 @@ internal sealed class Launcher(Options options)
                 .Directives.Where(line => !IsForHosts(line.Name) && line.Name is not ("requirepass" or "replicaof" or "slaveof"))
                 .Select(line => $"{line.Name} {line.Text}")
         );
+        lines.AddRange(bind.Directives());
         lines.AddRange(carried.SelectMany(setting => Format(setting.Key, setting.Value)));
         if (isLocked && WriteLock.Of(name => carried.GetValueOrDefault(name) ?? config[name]).Locked is var locked)
             lines.AddRange($"{WriteLock.CountName} {locked.Count}", $"{WriteLock.LagName} {locked.Lag}");
-        lines.AddRange(bind.Directives());
         if (options.IsShadow || File.Exists(options.Own.Isolated))
             lines.Add("cluster-enabled no");
         else if (new Role(options).Primary() is string primary)

@@ -21,7 +21,7 @@ internal sealed class Activation(Options options)
         // Protected mode would admit a connection to 127.0.0.1, but no client of another host.
         using var server = new Server(options, isOwn: true)
         {
-            Host = Bind.Of(options).IsLocal ? "127.0.0.1" : options.Hook.Require("VM_ADDRESS"),
+            Host = Bind.ListensLocally(options) ? "127.0.0.1" : options.Hook.Require("VM_ADDRESS"),
         };
         // A replica is not at fault if its primary is down.
         if (server.Connect().Try("PING").Error is string error && !error.StartsWith("MASTERDOWN", StringComparison.Ordinal))

@@ -15,12 +15,14 @@ internal static class Candidacy
         server[name] = value;
     }
 
-    public static void Restore(Server server)
+    /// <summary>A rewrite with the temporary value must be collected while the original is still on file.</summary>
+    public static void Restore(Server server, Action? collectRewrites = null)
     {
         if (!File.Exists(server.State.Suspended))
             return;
         foreach ((string name, string value) in StateFolder.ReadSettings(server.State.Suspended))
             server[name] = value;
+        collectRewrites?.Invoke();
         File.Delete(server.State.Suspended);
     }
 }

@@ -75,9 +75,14 @@ internal sealed class Options
 
     public string User => Variables.User.Raw(Hook)!;
 
-    public string Password => Variables.Password.Raw(Hook) ?? Config["requirepass"] ?? "";
+    public string DeclaredPassword => Variables.Password.Raw(Hook) ?? Config["requirepass"] ?? "";
 
-    public string OtherPassword => Variables.OtherPassword.Raw(Hook) ?? Password;
+    /// <summary>The declared one of the default user. The hooks' own user must not leave that one open.</summary>
+    public string DefaultPassword => User != "default" && Config["requirepass"] is [_, ..] required ? required : DeclaredPassword;
+
+    public string Password => PasswordIn(Own);
+
+    public string OtherPassword => Variables.OtherPassword.Raw(Hook) ?? PasswordIn(Other);
 
     public string? Socket => IsShadow || Index > 0 ? null : Variables.Socket.Text(Hook);
 
@@ -116,4 +121,7 @@ internal sealed class Options
         Own[RawText.Decode(StateFolder.ReadSettings(Own.Carried).GetValueOrDefault(directive) ?? Config[directive] ?? fallback)];
 
     public static string FurtherFile(int index) => $"redis.{index}.conf";
+
+    private string PasswordIn(StateFolder state) =>
+        (User == "default" ? new SavedPassword(this).Read(state) : null) ?? DeclaredPassword;
 }
