@@ -22,7 +22,7 @@ internal sealed class ForeignFiles(ServerKind kind, IEnumerable<IEnumerable<stri
     private static readonly string[] OfEtcd =
     [
         .. "member data imported initialized active control members restored bootstrap-cluster auth-changes join".Split(' '),
-        .. "previous trash incoming* replaced-* seed* snapshot.db etcd.log *.new".Split(' '),
+        .. "previous trash incoming* replaced-* seed* snapshot.db etcd.log *.new .supplied .member-id".Split(' '),
     ];
 
     private readonly ILookup<string, string>[] _releases = [.. configurations.Select(Parse)];

@@ -52,4 +52,31 @@ public sealed class EtcdRestoreTests : IAsyncDisposable
             Assert.Contains(error.Output.Findings, found => found.Id == id);
         }
     }
+
+    [Fact]
+    public async Task Start_OnlyOneMembersFolderReplaced_RefusesToJoinTheOthers()
+    {
+        await using var cluster = new Application(nodes: 3);
+        Guest guest = await cluster.StartAsync(
+            Etcdctl.Release("1.0", members: cluster.Members),
+            Etcdctl.Release("2.0", members: cluster.Members)
+        );
+        // A first version refuses anyway, because its peers are in the cluster that started without data.
+        await cluster.SwitchAsync("2.0");
+        await guest.EtcdctlAsync("snapshot", "save", $"{guest.Release.State[0]}/snapshot");
+        await guest.StopAsync();
+        string state = guest.Node.StateFolder("2.0");
+        string members = string.Join(',', cluster.Members.Split(' ').Select(address => $"{address}=http://{address}:2380"));
+        Tool.Run(
+            "sh",
+            "-ec",
+            $"cd {state}; etcdctl snapshot restore snapshot --data-dir new --name 10.99.0.1 --initial-cluster {members} "
+                + "--initial-advertise-peer-urls http://10.99.0.1:2380; mv member member.old; mv new/member .; chown -hR nobody ."
+        );
+
+        CommandException error = await Assert.ThrowsAsync<CommandException>(() => cluster.StartAsync(guest));
+
+        Assert.Contains("lacks the data that was restored", error.Output.Text, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetDirectories(state, "replaced-*"));
+    }
 }

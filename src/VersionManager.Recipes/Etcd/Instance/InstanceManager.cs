@@ -48,6 +48,7 @@ internal sealed class InstanceManager : IDisposable
         {
             if (_etcd.ExitStatus is int status)
                 return status;
+            _ = Attempt.Failure(_state.RecordMember);
             _etcd.HoldPorts();
             _work.Take()();
         }

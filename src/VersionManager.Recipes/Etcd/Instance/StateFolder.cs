@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Etcd.Instance;
@@ -16,7 +17,8 @@ namespace VersionManager.Recipes.Etcd.Instance;
 /// active       exists while this version has the clients
 /// members      the cluster's members, for a newer version that starts while this one's etcd does not run
 /// initialized  exists once the initial content has been accepted
-/// .supplied    exists from an operator's restore of the whole folder until that data has had a quorum
+/// .supplied    exists from an operator's restore until that data has had a quorum
+/// .member-id   the inode and birth time of "member", which change when an operator replaces it
 /// seed*        in a shadow, the snapshot that all members restore, its fingerprint and its contents
 /// </code></remarks>
 internal sealed class StateFolder(string root)
@@ -28,6 +30,8 @@ internal sealed class StateFolder(string root)
 
     public const string Supplied = ".supplied";
 
+    private const string MemberNote = ".member-id";
+
     private static readonly string[] Leftovers = ["trash", "incoming", "incoming.db", "incoming.db.part"];
 
     /// <summary>What the hooks keep beside etcd's data. The marker is last, so that a removal can be repeated.</summary>
@@ -35,6 +39,7 @@ internal sealed class StateFolder(string root)
         [
             .. "control active initialized members restored bootstrap-cluster auth-changes join previous".Split(' '),
             Supplied,
+            MemberNote,
             .. Leftovers,
             "imported",
         ];
@@ -71,6 +76,8 @@ internal sealed class StateFolder(string root)
     public bool HasNestedMember => Has($"{Nested}/wal") && Libc.Resolve(this[Nested]) != Libc.Resolve(this["member"]);
 
     private string Live => Has("imported") ? "member" : "data";
+
+    private string? MemberId => FileStatus.Of($"{Data}/member") is { } member ? $"{member.Inode}-{member.Born}" : null;
 
     public string this[string name] => Path.Join(root, name);
 
@@ -119,6 +126,18 @@ internal sealed class StateFolder(string root)
             Remove("imported");
         else if (!Has("imported") && (Has("member") || (mayMove && !Has("data"))))
             Write("imported", "");
+        if (ReadNote(MemberNote) is not string recorded || recorded == MemberId)
+            return;
+        if (MemberId is not null)
+            Write(Supplied, "");
+        Remove(MemberNote);
+    }
+
+    /// <summary>Lets the next start tell whether an operator has replaced the data.</summary>
+    public void RecordMember()
+    {
+        if (ReadNote(MemberNote) is null && MemberId is string id)
+            WriteNote(MemberNote, id);
     }
 
     public void Recover()
@@ -169,5 +188,11 @@ internal sealed class StateFolder(string root)
         Move(name, "trash");
     }
 
-    private void Move(string from, string to) => Files.MoveFolder(this[from], this[to]);
+    private void Move(string from, string to)
+    {
+        // After a crash, the recipe's own replacement must not look like an operator's.
+        if (from == Live)
+            Remove(MemberNote);
+        Files.MoveFolder(this[from], this[to]);
+    }
 }

@@ -42,7 +42,10 @@ internal static class Activation
             string failure = $"The etcd member {options.OwnAddress} cannot take writes. If it has no quorum, start more members.";
             Attempt.Require(server.AllowWrites, failure, seconds: 10);
         }
-        new StateFolder(options.State).Remove(StateFolder.Supplied);
+        var state = new StateFolder(options.State);
+        state.Remove(StateFolder.Supplied);
+        // After a join, etcd has only now created its directory.
+        _ = Attempt.Failure(state.RecordMember);
     }
 
     /// <summary>Allows restores into this version.</summary>
