@@ -109,6 +109,52 @@ public sealed class PostgresqlImportedTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task HostsSettings_OneRejected_TheOthersOutlastARestart()
+    {
+        const string Show = "SHOW work_mem; SHOW max_connections; SHOW shared_preload_libraries";
+        await ImportAsync(Etc);
+        await ShellAsync(
+            $"printf 'work_mem = 9MB\\nmax_connections = 77\\nshared_preload_libraries = auto_explain\\n' >{Etc}/conf.d/a.conf"
+        );
+        (await ReloadAsync()).Require("reload");
+
+        await ShellAsync($"printf 'no_such = 1\\nwork_mem = much\\nshared_preload_libraries = absent\\n' >{Etc}/conf.d/b.conf");
+        await _application.RestartAsync("1.0");
+
+        Assert.Equal(["9MB", "77", "auto_explain"], await Active.SqlAsync(Show));
+        Output reload = await ReloadAsync();
+        Assert.All(["edit of no_such", "edit of work_mem", "library \"absent\""], text => Assert.Contains(text, reload.LastLine));
+    }
+
+    [Fact]
+    public async Task HostsEdits_ForTheNewerMajorOnly_DoNotHarmTheRollback()
+    {
+        Assert.SkipWhen(Programs.NewerOrDebian == Programs.Older, "It needs PostgreSQL 18.");
+        await ImportAsync(Etc);
+        await _application.StartAsync(Later());
+        await _application.SwitchAsync("2.0");
+        await ShellAsync(
+            $"""
+            cd {Etc}; mkdir rules; echo 'hostssl all b all reject' >>pg_hba.conf
+            printf 'io_method = sync\nwork_mem = 9MB\nsession_preload_libraries = pg_logicalinspect\n' >conf.d/a.conf
+            """
+        );
+        (await ReloadAsync()).Require("reload");
+        await _application.RestartAsync("1.0");
+
+        await ShellAsync($"sed -i '1i include_dir rules' {Etc}/pg_hba.conf");
+        await RejectAsync(Etc, "/^a");
+        (await ReloadAsync()).Require("reload");
+        Output check = await _application.CheckAsync("1.0");
+        Assert.Matches("TargetRejectsRules.*TargetIgnoresPatterns", check.LastLine);
+
+        await ShellAsync($"sed -i 1,2d {Etc}/pg_hba.conf; sed -i /preload/d {Etc}/conf.d/a.conf");
+        (await ReloadAsync()).Require("reload");
+        await _application.SwitchAsync("1.0");
+        Assert.Equal(["9MB"], await Active.SqlAsync("SHOW work_mem"));
+    }
+
+    [Fact]
     public async Task Restore_OnTheImportedVersion_IsServedOrRefused()
     {
         await ImportAsync(Etc);

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Postgresql.Instance;
@@ -19,9 +20,11 @@ public sealed class PostgresqlHostEditTests
     [InlineData("port = 5432", "work_mem", "", "")]
     public void Settings_Edited_ApplyOrAreNamed(string now, string altered, string lines, string ignored)
     {
-        static Dictionary<string, string> Values(string text) => SettingFiles.Values(SettingFiles.Parse(text));
-
-        var decision = EditDecision.Settings(Values("port = 5432\nwork_mem = 4MB"), Values(now), [altered]);
+        var decision = EditDecision.Settings(
+            SettingFiles.Values("port = 5432\nwork_mem = 4MB"),
+            SettingFiles.Values(now),
+            [altered]
+        );
 
         Assert.Equal(lines, decision.Lines);
         Assert.Equal(ignored == "" ? [] : [EditDecision.EditedSettingIgnored.Of(ignored)], decision.Findings);
@@ -37,6 +40,47 @@ public sealed class PostgresqlHostEditTests
             EditDecision.OwnRules(new("/etc/a", RuleText.Digest(Imported)), "pg_hba.conf", "local all all trust", host).Ids()
         );
 
+    [Theory]
+    [InlineData("a = '2'\n", "a = '1'\n", "a = '2'\n", "", "a = '2'\n")]
+    [InlineData("b = 'bad'\na = '2'\n", "", "a = '2'\n", "b", "a = '2'\n")]
+    [InlineData("a = 'bad'\n", "a = '1'\nb = '1'\n", "a = '1'\n", "a", "a = '1'\n")]
+    [InlineData("a = 'bad'\n", "a = 'bad'\n", "a = 'own'\n", "a", "a = 'bad'\n")]
+    public void Accept_RejectedLine_KeepsTheOtherEdits(string edits, string shared, string served, string names, string next)
+    {
+        var accepted = EditDecision.Accept(edits, [shared, "a = 'own'\n"], lines => lines.Contains("bad") ? "error" : null);
+
+        Assert.Equal((served, names), (accepted.Lines, string.Join(' ', accepted.Errors.Keys)));
+        Assert.Equal(next, EditDecision.ToShare(edits, shared, accepted.Errors.Keys));
+    }
+
+    [Theory]
+    [InlineData("shared", "", "$libdir", null)]
+    [InlineData("shared", " a , a.so,$libdir/a, \"/opt/b, c\", lib/d", "$libdir", null)]
+    [InlineData("shared", "a, e", "$libdir", "e")]
+    [InlineData("shared", "a, e", "/opt:$libdir", null)]
+    [InlineData("session", "$libdir/a, a", "/opt", "a")]
+    [InlineData("session", "/opt/a", "$libdir", "/opt/a")]
+    [InlineData("local", "p, a", "$libdir", "a")]
+    public void PreloadedLibrary_IsSoughtAsByTheServer(string kind, string list, string path, string? missing)
+    {
+        HashSet<string> files = ["/pg/a.so", "/pg/plugins/p.so", "/opt/b, c.so", "/opt/e.so", "/data/lib/d.so"];
+        var libraries = new PreloadedLibraries("/pg", path, "/data");
+
+        Assert.Equal(missing, libraries.FindMissing($"{kind}_preload_libraries", list, files.Contains));
+    }
+
+    [Fact]
+    public void MalformedFile_IsNamed()
+    {
+        string file = Path.GetTempFileName();
+        File.WriteAllText(file, "work_mem = '4MB");
+
+        Exception error = Assert.Throws<HookException>(() => SettingFiles.Read(file, _ => false).ToList());
+
+        File.Delete(file);
+        Assert.Contains($"no effect: {file} has a syntax error. ", EditDecision.EditedSettingsInvalid.Of(error.Message).Message);
+    }
+
     [Fact]
     public void Reload_FailsForWhatItCannotApply()
     {
@@ -49,9 +93,10 @@ public sealed class PostgresqlHostEditTests
     [Fact]
     public void RejectedSetting_IsNamedWithoutTheRecipesFile() =>
         Assert.Contains(
-            "no effect: unrecognized configuration parameter \"a\". Correct",
+            "this version: unrecognized configuration parameter \"a\". Correct",
             EditDecision
-                .EditedSettingsInvalid.Of(
+                .EditedSettingRejected.Of(
+                    "a",
                     EditDecision.Cause([
                         "[7] LOG:  skipping missing configuration file \"/tmp/postgresql.auto.conf\"",
                         "[7] LOG:  unrecognized configuration parameter \"a\" in file \"/tmp/b\" line 1",
@@ -101,6 +146,7 @@ public sealed class PostgresqlHostEditTests
     [InlineData($"{Home}/tls/a.key", null, $"{Home}/tls")]
     [InlineData("/var/lib/a.key", null, "")]
     [InlineData("/usr/lib/ssl/a.key", null, "")]
+    [InlineData("/usr/local/tls/a.key", null, "/usr/local/tls")]
     public void Import_CertificateOutsideEtc_SharesItsFolderReadOnly(string file, string? target, string folders) =>
         Assert.Equal(
             folders,

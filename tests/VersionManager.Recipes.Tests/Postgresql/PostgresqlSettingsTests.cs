@@ -142,6 +142,23 @@ public sealed class PostgresqlSettingsTests
         Expect("", Access(open, open));
     }
 
+    [Theory]
+    [InlineData(18, 15, "TargetIgnoresPatterns")]
+    [InlineData(18, 16, "")]
+    [InlineData(15, 14, "")]
+    public void Access_RegularExpression_NeedsATargetThatKnowsIt(int source, int target, string ids)
+    {
+        ServerSettings server = Hba("host all 169.254.77.0 md5;host /^shop all reject");
+        Expect(ids, Access(server with { Major = source }, server with { Major = target }));
+    }
+
+    [Fact]
+    public void Access_RulesThatTheTargetCannotLoad_AreRefused()
+    {
+        Expect("TargetRejectsRules", Access(Plain, Plain with { RuleErrors = ["line 1"] }));
+        Expect("", Access(Plain with { RuleErrors = ["line 1"] }, Plain));
+    }
+
     [Fact]
     public void Access_OtherDifferences_AreNamedWithoutSecrets()
     {

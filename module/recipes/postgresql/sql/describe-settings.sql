@@ -91,4 +91,6 @@ SELECT json_build_object(
     'settings', (SELECT json_agg(settings) FROM settings),
     'has_replication_role', EXISTS (SELECT FROM pg_roles WHERE rolreplication AND rolcanlogin AND NOT rolsuper),
     'rules', ARRAY(SELECT to_json(rules) FROM rules),
+    -- A rule with both a type and an error, such as hostssl without TLS, does not keep the file from loading.
+    'rule_errors', ARRAY(SELECT concat_ws(': ', 'line ' || line_number, error) FROM pg_hba_file_rules WHERE type IS NULL),
     'maps', ARRAY(TABLE maps));

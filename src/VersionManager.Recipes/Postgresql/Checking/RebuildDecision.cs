@@ -21,6 +21,8 @@ internal static class RebuildDecision
     private static readonly Rule[] OfSwitchOnly =
     [
         AccessDecision.TargetAdmitsEverybody,
+        AccessDecision.TargetIgnoresPatterns,
+        AccessDecision.TargetRejectsRules,
         CopyDecision.StoredWalPositions,
         DatabaseDecision.PauseCopyTooLarge,
         DatabaseDecision.ViolatedCheckInPause,

@@ -26,6 +26,10 @@ internal static partial class EditDecision
         "The edits of the host's configuration have no effect: {error}",
         "Correct them, or use ALTER SYSTEM."
     );
+    public static readonly Rule EditedSettingRejected = Rule.Refusal(
+        "The edit of {name} in the host's configuration has no effect on this version: {error}",
+        "Correct it, or undo it."
+    );
     public static readonly Rule PatroniEditIgnored = Rule.Refusal(
         "The edit of {file} has no effect.",
         "Undo it, and use patronictl edit-config, or change the secret POSTGRES_PATRONI and restart."
@@ -53,6 +57,46 @@ internal static partial class EditDecision
         string[] ignored = [.. edited[true].Select(entry => entry.Key).Concat(imported.Keys.Except(now.Keys)).Except(altered)];
         return (SettingFiles.Format(edited[false]), Ignored(ignored));
     }
+
+    /// <summary>Returns the edits that a server accepts, and its errors by name for the others.</summary>
+    /// <param name="edits">Lines of settings.</param>
+    /// <param name="earlier">Earlier such lines. A rejected setting gets the first of their values that is accepted.</param>
+    /// <param name="findError">Returns null if the server accepts some lines.</param>
+    public static (string Lines, Dictionary<string, string> Errors) Accept(
+        string edits,
+        string[] earlier,
+        Func<string, string?> findError
+    )
+    {
+        Dictionary<string, string> errors = [];
+        if (edits == "" || findError(edits) is null)
+            return (edits, errors);
+        string kept = "";
+        // The lists of libraries depend on dynamic_library_path, so they come last.
+        foreach ((string name, string value) in SettingFiles.Parse(edits).OrderBy(each => PreloadedLibraries.IsList(each.Name)))
+        {
+            string?[] values = [value, .. earlier.Select(lines => SettingFiles.Values(lines).GetValueOrDefault(name))];
+            foreach (string candidate in values.OfType<string>().Distinct().Select(each => $"{kept}{name} = {each}\n"))
+            {
+                if (findError(candidate) is not string error)
+                {
+                    kept = candidate;
+                    break;
+                }
+                errors.TryAdd(name, error);
+            }
+        }
+        return (kept, errors);
+    }
+
+    /// <summary>A version leaves the shared value of a setting that it rejects, because another version may accept it.</summary>
+    public static string ToShare(string edits, string shared, IReadOnlyCollection<string> rejected) =>
+        SettingFiles.Format(
+            from edit in SettingFiles.Values(edits)
+            let value = rejected.Contains(edit.Key) ? SettingFiles.Values(shared).GetValueOrDefault(edit.Key) : edit.Value
+            where value is not null
+            select KeyValuePair.Create(edit.Key, value)
+        );
 
     public static Finding[] Ignored(string[] names) => names is [] ? [] : [EditedSettingIgnored.Of(names)];
 

@@ -21,7 +21,7 @@ internal sealed class HostConfiguration(Options options, HostOrigin origin)
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
     private readonly string _shared = Path.Join(options.VersionSockets, HostOrigin.Folder);
-    private (string Lines, Finding[] Findings) _rejected = ("", []);
+    private (string Edits, string Served, Dictionary<string, string> Errors)? _tried;
 
     public bool ReplacesRules => origin.Rules.Replaces(ReleaseFile("pg_hba.conf"));
 
@@ -165,12 +165,19 @@ internal sealed class HostConfiguration(Options options, HostOrigin origin)
         {
             (lines, findings) = (SharedEdits(), [EditDecision.EditedSettingsInvalid.Of(error.Message)]);
         }
-        if (lines != Files.ReadOrEmpty(SettingsFile) && Try(lines) is [_, ..] rejected)
-            (lines, findings) = (Files.ReadOrEmpty(SettingsFile), [.. findings, .. rejected]);
-        else if (Locate(origin.Config) == origin.Config)
-            Share(HostOrigin.EditedSettings, lines);
-        Write(SettingsFile, lines);
-        return findings;
+        // Each version keeps its own record, because the shared value may suit only another major version.
+        string own = $"accepted-{options.Hook["VM_VERSION"]}.conf";
+        string shared = SharedEdits();
+        if (_tried is not { } tried || tried.Edits != lines || tried.Served != Read(SettingsFile))
+        {
+            var accepted = EditDecision.Accept(lines, [shared, Files.ReadOrEmpty($"{_shared}/{own}")], FindError);
+            _tried = tried = (lines, accepted.Lines, accepted.Errors);
+            Write(SettingsFile, tried.Served);
+        }
+        Share(own, tried.Served);
+        if (Locate(origin.Config) == origin.Config)
+            Share(HostOrigin.EditedSettings, EditDecision.ToShare(lines, shared, tried.Errors.Keys));
+        return [.. findings, .. tried.Errors.Select(error => EditDecision.EditedSettingRejected.Of(error.Key, error.Value))];
     }
 
     private string SharedEdits() => Files.ReadOrEmpty($"{_shared}/{HostOrigin.EditedSettings}");
@@ -183,33 +190,54 @@ internal sealed class HostConfiguration(Options options, HostOrigin origin)
         // Versions must agree on the settings, and later ones do not see the imported data directory.
         bool Skips(string included) => origin.IsInData(included) && !origin.IsInData(origin.Config);
         Dictionary<string, string> now = SettingFiles.Values(SettingFiles.Read(path, Skips));
-        string auto = Files.ReadOrEmpty(Path.Join(options.Data, "postgresql.auto.conf"));
-        IEnumerable<string> altered = SettingFiles.Parse(auto).Select(entry => entry.Name);
+        IEnumerable<string> altered = AlteredSettings().Select(entry => entry.Name);
         // The operator has started a new file where the imported one was.
         if (path != origin.Config)
             return (SharedEdits(), EditDecision.Ignored([.. now.Keys.Except(altered)]));
         string imported = FirstSeen("imported.conf", SettingFiles.Format(now));
-        return EditDecision.Settings(SettingFiles.Values(SettingFiles.Parse(imported)), now, altered);
+        return EditDecision.Settings(SettingFiles.Values(imported), now, altered);
     }
 
-    // A setting that only another major version has must not keep this one from starting.
-    private Finding[] Try(string lines)
+    private IEnumerable<(string Name, string Value)> AlteredSettings() =>
+        SettingFiles.Parse(Files.ReadOrEmpty(Path.Join(options.Data, "postgresql.auto.conf")));
+
+    // A setting or library that only another major version has must not keep this one from starting.
+    private string? FindError(string lines)
     {
         const string Candidate = $"{SettingsFile}.candidate";
-        if (lines == "" || lines == _rejected.Lines)
-            return lines == "" ? [] : _rejected.Findings;
         try
         {
             RawText.WriteFile(Candidate, lines);
             Tool server = options.Program("postgres", "-C", "port", "-D", Options.Sockets, $"--config-file={Candidate}");
             (server with { Explain = EditDecision.Cause }).Run();
-            return [];
+            return FindMissingLibrary(lines) is string library ? $"library \"{library}\" is not installed." : null;
         }
         catch (HookException error)
         {
-            _rejected = (lines, [EditDecision.EditedSettingsInvalid.Of(error.Message)]);
-            return _rejected.Findings;
+            return error.Message;
         }
+    }
+
+    // postgres -C exits before it loads libraries.
+    private string? FindMissingLibrary(string lines)
+    {
+        (string Name, string Value)[] lists = [.. SettingFiles.Parse(lines).Where(each => PreloadedLibraries.IsList(each.Name))];
+        if (lists is [] || !Libc.IsExecutable(Path.Join(options.Bin, "pg_config")))
+            return null;
+        string release = Path.Join(options.Hook["VM_PATH"], "postgresql.conf");
+        Dictionary<string, string> settings = SettingFiles.Values([
+            .. File.Exists(release) ? SettingFiles.Read(release, _ => false) : [],
+            .. SettingFiles.Parse($"{RawText.From(Variable.NodeConfig.Text(options.Hook) ?? "")}\n{lines}"),
+            .. AlteredSettings(),
+        ]);
+        var libraries = new PreloadedLibraries(
+            RawText.Decode(options.Program("pg_config", "--pkglibdir").Run()).TrimEnd('\n'),
+            SettingFiles.Unquote(settings.GetValueOrDefault("dynamic_library_path", "'$libdir'")),
+            options.Data
+        );
+        return lists
+            .Select(list => libraries.FindMissing(list.Name, SettingFiles.Unquote(list.Value), File.Exists))
+            .FirstOrDefault(library => library is not null);
     }
 
     private Finding[] CheckPatroni() =>

@@ -20,6 +20,10 @@ internal static partial class SettingFiles
     public static Dictionary<string, string> Values(IEnumerable<(string Name, string Value)> entries) =>
         entries.GroupBy(entry => entry.Name).ToDictionary(same => same.Key, same => same.Last().Value);
 
+    public static Dictionary<string, string> Values(string raw) => Values(Parse(raw));
+
+    public static string Unquote(string value) => RawText.Decode(value[1..^1]).Replace("''", "'");
+
     public static string Format(IEnumerable<KeyValuePair<string, string>> values) =>
         string.Concat(values.Select(entry => $"{entry.Key} = {entry.Value}\n"));
 

@@ -11,6 +11,14 @@ internal static partial class AccessDecision
         "version {target} has no pg_hba.conf and would admit every role from every host with {method}, which {source} does not",
         "(put the rules in the release, or add pg_hba.conf to POSTGRES_ACCEPT_CHANGES)"
     );
+    public static readonly Rule TargetRejectsRules = Rule.Refusal(
+        "version {target} cannot load its pg_hba.conf: {errors}",
+        "(correct the file; include directives need PostgreSQL 16)"
+    );
+    public static readonly Rule TargetIgnoresPatterns = Rule.Refusal(
+        "version {target} would take the regular expressions {patterns} in pg_hba.conf for plain names",
+        "(list the names instead)"
+    );
     public static readonly Rule RollbackAdmitsEverybody = Rule.Warning(
         "Going back will be refused, because version {version} admits more clients, unless POSTGRES_ACCEPT_CHANGES has "
             + "pg_hba.conf."
@@ -32,8 +40,14 @@ internal static partial class AccessDecision
     {
         (SwitchRequest request, ServerSettings source, ServerSettings target) = facts;
         List<HbaRule> loopback = [.. Stated(target).Where(rule => Loopback().IsMatch(rule.Address ?? ""))];
+        string[] patterns =
+        [
+            .. target.Rules.SelectMany(rule => rule.Database.Concat(rule.UserName)).Where(name => name is ['/', ..]),
+        ];
         return
         [
+            .. TargetRejectsRules.When(target.RuleErrors is [_, ..], request.To, target.RuleErrors),
+            .. TargetIgnoresPatterns.When(patterns is not [] && target.Major < 16 && source.Major >= 16, request.To, patterns),
             .. TargetAdmitsEverybody.When(AdmitsMore(facts, target, source), request.To, Method(target), request.From),
             .. RollbackAdmitsEverybody.When(request.IsForward && AdmitsMore(facts, source, target), request.From),
             .. (loopback.Exists(rule => rule.AuthMethod == "trust") ? LoopbackTrustsHost : LoopbackOpensToHost).When(

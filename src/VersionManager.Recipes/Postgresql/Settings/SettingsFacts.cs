@@ -47,7 +47,8 @@ internal sealed record ServerSettings(
     decimal? Wal,
     List<Setting> Settings,
     List<HbaRule> Rules,
-    List<string> Maps
+    List<string> Maps,
+    string[]? RuleErrors = null
 )
 {
     public static ServerSettings Parse(string json) => JsonSerializer.Deserialize(json, SettingsJson.Default.ServerSettings)!;
