@@ -29,7 +29,9 @@ internal static class HostEdits
         IEnumerable<string> ofVariables =
             from directive in unit.Directives
             where directive.Name == "EnvironmentFile"
-            select directive.Value.TrimStart('-').Replace("%p", unit.Id.Split('@')[0].Replace(".service", "", StringComparison.Ordinal), StringComparison.Ordinal);
+            select directive
+                .Value.TrimStart('-')
+                .Replace("%p", unit.Id.Split('@')[0].Replace(".service", "", StringComparison.Ordinal), StringComparison.Ordinal);
         return ofServer
             .Concat(ofVariables)
             .Concat(unit.Directives.Select(directive => directive.File))

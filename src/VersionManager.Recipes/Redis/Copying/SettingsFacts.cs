@@ -82,17 +82,9 @@ internal sealed partial record SettingsFacts(
     /// <summary>appendonly comes before save.</summary>
     public IEnumerable<string> Compared(IEnumerable<string> names) =>
         names
-            .Where(name => !Ignored().IsMatch(name) && !(name == "databases" && IsCluster))
+            .Where(name => !SettingNames.Ignored().IsMatch(name) && !(name == "databases" && IsCluster))
             .Where(name => HasSocket || name is not ("unixsocketperm" or "unixsocketgroup"))
             .Order(StringComparer.Ordinal);
-
-    /// <summary>Aliases, and what the recipe sets. The password is compared as an ACL rule.</summary>
-    [GeneratedRegex(
-        "slave|ziplist|_|^(lua-time-limit|commandlog-(execution-slower-than|slow-execution-max-len)|dir|bind|port|aclfile"
-            + "|pidfile|logfile|unixsocket|daemonize|supervised|requirepass|primary(auth|user)|replicaof|syslog-ident"
-            + "|cluster-enabled)$"
-    )]
-    public static partial Regex Ignored();
 
     // Those that a running server cannot change, that name the release's files, or that decide who can connect.
     [GeneratedRegex(

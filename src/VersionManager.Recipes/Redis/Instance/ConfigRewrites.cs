@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
 
@@ -89,7 +88,7 @@ internal sealed partial class ConfigRewrites(Options options)
             StateFolder.WriteSettings(_state.Carried, current);
     }
 
-    private static bool IsKept(string name) => name != "tls-port" && !SettingsFacts.Ignored().IsMatch(name);
+    private static bool IsKept(string name) => name != "tls-port" && !SettingNames.Ignored().IsMatch(name);
 
     private static string ValueOf(string text) =>
         text is ['"', ..]
