@@ -3,7 +3,8 @@ using VersionManager.ProxyService.Folders;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Finds edits of an imported service's configuration on the host. A guest has its own, so a restart would ignore them.</summary>
+/// <summary>Finds edits of an imported service's configuration on the host. A guest has its own, so a restart would ignore
+/// them.</summary>
 internal static class HostEdits
 {
     private static readonly EnumerationOptions Search = new()

@@ -38,7 +38,8 @@ internal static class StandInText
     /// <param name="application">The application.</param>
     /// <param name="command">The daemon's program and options, after which each action has its arguments.</param>
     /// <param name="daemonUnit">The daemon's unit; null for none.</param>
-    /// <param name="isFirst">Whether it is the server's own unit. Any other shares that one's guest, and cannot be stopped.</param>
+    /// <param name="isFirst">Whether it is the server's own unit. Any other shares that one's guest, and cannot be
+    /// stopped.</param>
     /// <param name="canReload">Whether the unit had a reload command.</param>
     public static string Of(string application, string[] command, string? daemonUnit, bool isFirst, bool canReload)
     {

@@ -8,7 +8,8 @@ using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Makes imported units stand for their application, so that systemctl controls it and other units can wait for it.</summary>
+/// <summary>Makes imported units stand for their application, so that systemctl controls it and other units can wait for
+/// it.</summary>
 /// <remarks>The drop-in overrides that of <see cref="SystemdUnits"/>, so the unit is blocked again once it is deleted.</remarks>
 internal sealed class StandInUnits(
     string runFolder,
@@ -78,7 +79,8 @@ internal sealed class StandInUnits(
             await RemoveAsync(origin.Plan, words => shell.RunAsync(application, ["systemctl", .. words], cancellation));
     }
 
-    /// <summary>Writes the drop-ins, and gives the units the application's state. A failure becomes a warning of the node.</summary>
+    /// <summary>Writes the drop-ins, and gives the units the application's state. A failure becomes a warning of the
+    /// node.</summary>
     /// <returns>False while a unit is starting or stopping.</returns>
     public async Task<bool> ApplyAsync(string application, HostPlan plan, CancellationToken cancellation)
     {

@@ -2,7 +2,8 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.ProxyService.Upgrades;
 
-/// <summary>The imported applications whose unit was stopped. Their guests do not start until it starts, or the host reboots.</summary>
+/// <summary>The imported applications whose unit was stopped. Their guests do not start until it starts, or the host
+/// reboots.</summary>
 /// <remarks>Each has a file in the run folder, which outlives the daemon: an operator may be restoring the data.</remarks>
 internal sealed class StoppedServices(string runFolder)
 {

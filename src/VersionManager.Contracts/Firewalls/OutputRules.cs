@@ -5,7 +5,8 @@ namespace VersionManager.Contracts.Firewalls;
 /// <summary>The ids that own a server's sockets.</summary>
 public sealed record SocketOwner(uint User, uint Group);
 
-/// <summary>The rules that restrict a server's connections to other hosts. A guest's do not pass the host's output hook.</summary>
+/// <summary>The rules that restrict a server's connections to other hosts. A guest's do not pass the host's output
+/// hook.</summary>
 /// <param name="All">Names each rule, with its chain and table.</param>
 /// <param name="Bypassed">Those that no prerouting rule repeats for guests.</param>
 public sealed partial record OutputRules(IReadOnlyList<string> All, IReadOnlyList<string> Bypassed)

@@ -45,7 +45,7 @@ $day = {
     BeforeAll {
         $testbed = "day-$PID"
         $managed, $control = $hosts = New-VmTestbed $testbed -Nodes 2 -Systemd -Temporary
-        $section = (Get-Content (Get-RepositoryFile docs/reference/backups.md) -Raw) -split "\n### $Server\n" | Select-Object -Last 1
+        $section = ((Get-Content (Get-RepositoryFile docs/reference/backups.md) -Raw) -split "\n### $Server\n")[1]
         $backup, $restore = [regex]::Matches($section, '(?s)```sh\n(.*?)```')[0, 1] |
             ForEach-Object { $_.Groups[1].Value.Replace('/srv/backup', '/var/lib/backup') }
         foreach ($each in $hosts) {

@@ -130,8 +130,8 @@ internal sealed partial class Configuration(Options options, string[] arguments)
             Files.Replace(file, $"{text}\n{line}\n");
     }
 
-    // The host sees the data directory, but takes the guest's postmaster.pid for stale. defaults.conf overrides the invalid value,
-    // and a base backup lacks the file.
+    // The host sees the data directory, but takes the guest's postmaster.pid for stale. defaults.conf overrides the invalid
+    // value, and a base backup lacks the file.
     private void LockOutHost()
     {
         const string Lock = "unix_socket_permissions = 'VersionManager has taken over this server'\n";

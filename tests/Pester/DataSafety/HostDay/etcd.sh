@@ -7,7 +7,8 @@ configuration=/etc/default/etcd edit='ETCD_QUOTA_BACKEND_BYTES=777000000'
 
 start_server() {
     rm -rf /var/lib/etcd/*
-    printf 'ETCD_%s\n' {LISTEN,ADVERTISE}_CLIENT_URLS=$ETCDCTL_ENDPOINTS "CERT_FILE=$certificate" "KEY_FILE=$key" >/etc/default/etcd
+    printf 'ETCD_%s\n' {LISTEN,ADVERTISE}_CLIENT_URLS=$ETCDCTL_ENDPOINTS "CERT_FILE=$certificate" "KEY_FILE=$key" \
+        >/etc/default/etcd
     systemctl enable --now $unit
 }
 

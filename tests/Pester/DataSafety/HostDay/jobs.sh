@@ -48,7 +48,12 @@ reset_keys() {
     write_key "$1"
 }
 
-is_down() { timeout 20 bash $day/jobs.sh read_keys >/dev/null 2>&1 && echo up || { [[ $? != 124 ]] && echo down; }; }
+# A client must be refused, and not left waiting.
+is_down() {
+    local status=0
+    timeout 20 bash $day/jobs.sh read_keys >/dev/null 2>&1 || status=$?
+    [[ $status = 0 || $status = 124 ]] || echo down
+}
 
 stop_and_start() {
     reset_keys before_stop

@@ -9,7 +9,8 @@ sql() { runuser -u postgres -- psql -XqAtc "$1"; }
 
 start_server() {
     rm -rf /etc/postgresql/* /var/lib/postgresql/*
-    pg_createcluster 15 main --port 5432 --locale C.UTF-8 -o ssl=on -o "ssl_cert_file=$certificate" -o "ssl_key_file=$key" -- --no-sync
+    pg_createcluster 15 main --port 5432 --locale C.UTF-8 -o ssl=on -o "ssl_cert_file=$certificate" \
+        -o "ssl_key_file=$key" -- --no-sync
     systemctl daemon-reload
     systemctl enable --now postgresql
     systemctl start $unit
