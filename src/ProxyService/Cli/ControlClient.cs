@@ -90,24 +90,20 @@ internal sealed class ControlClient : IDisposable
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation)
     {
         (int status, byte[] body) = await SendAsync("GET", path, body: null, cancellation);
-        return status == StatusCodes.Status200OK ? JsonSerializer.Deserialize(body, type)! : throw Refusal(body);
+        if (status == StatusCodes.Status200OK)
+            return JsonSerializer.Deserialize(body, type)!;
+        Problem? problem = JsonSerializer.Deserialize(body, ContractsJson.Default.Problem);
+        throw new CommandLineException($"{problem?.Title} {problem?.Detail}".Trim());
     }
 
-    /// <summary>Runs an action that has no result.</summary>
-    /// <exception cref="CommandLineException">The daemon refuses the request.</exception>
-    public async Task PostAsync(string path, CancellationToken cancellation)
+    /// <summary>Runs an action that has no result, and returns the daemon's error; null for none.</summary>
+    /// <exception cref="CommandLineException">The daemon cannot be reached.</exception>
+    public async Task<Problem?> PostAsync(string path, CancellationToken cancellation)
     {
         (int status, byte[] body) = await SendAsync("POST", path, body: null, cancellation);
-        if (status != StatusCodes.Status204NoContent)
-            throw Refusal(body);
+        return status == StatusCodes.Status204NoContent ? null : JsonSerializer.Deserialize(body, ContractsJson.Default.Problem);
     }
 
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
-
-    private static CommandLineException Refusal(byte[] body)
-    {
-        Problem? problem = JsonSerializer.Deserialize(body, ContractsJson.Default.Problem);
-        return new($"{problem?.Title} {problem?.Detail}".Trim());
-    }
 }

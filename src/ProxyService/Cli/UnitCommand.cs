@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
@@ -46,7 +48,13 @@ internal static class UnitCommand
         using var client = new ControlClient(socket);
         try
         {
-            await client.PostAsync($"/v1/units/{Uri.EscapeDataString(application)}/{action}", cancellation);
+            if (
+                await client.PostAsync($"/v1/units/{Uri.EscapeDataString(application)}/{action}", cancellation) is not { } problem
+            )
+                return 0;
+            await Console.Error.WriteLineAsync(TerminalText.Escape($"vmproxy: {problem.Title} {problem.Detail}".Trim()));
+            // The server runs without an edit. The daemon has failed the operator's command, and the unit must be active.
+            return problem.Code == ProblemCode.VersionAlreadyRunning ? 0 : 1;
         }
         catch (CommandLineException) when (action == "stop")
         {

@@ -113,14 +113,19 @@ internal sealed class DataPathMover(FolderGrants grants, GrantStore granted, Dat
             throw HostPaths.Refuse($"{Path.GetDirectoryName(path)} is missing.");
         StateFolder state = Find(data, position, key)!;
         string? imported = Locate(data, position, data.Key);
-        bool isNear = HostMount.Containing(state.Path) == HostMount.Containing(path);
         if (!state.IsOperators)
             FolderAccess.Copy(imported, state.Path);
         // 0.5.0 left them in the imported folder.
-        if (isNear && imported is not null)
+        if (HostMount.Containing(state.Path) == HostMount.Containing(path) && imported is not null)
             ForeignFilesOf(data).Move(imported, state.Path);
-        folder.StorageOf(key).Occupy(state, path, renames: isNear && !state.IsOperators && !MayGainRoot(data, key));
+        folder.StorageOf(key).Occupy(state, path, CanRename(data, position, key));
     }
+
+    /// <summary>Whether a later version's folder is renamed to a data path, rather than mounted there.</summary>
+    public bool CanRename(ImportedData data, int position, ReleaseKey key) =>
+        Find(data, position, key) is { IsOperators: false } state
+        && HostMount.Containing(state.Path) == HostMount.Containing(Path.GetDirectoryName(data.Paths[position])!)
+        && !MayGainRoot(data, key);
 
     public ForeignFiles ForeignFilesOf(ImportedData data) =>
         new(

@@ -103,10 +103,13 @@ internal sealed class DataPaths(
             bool isImported = mover.IsAt(data, index, data.Key);
             if (isImported)
                 notes.Add($"On the host, {path} is renamed to {VersionStorage.Aside(path, data.Key.Version)}.");
-            if (hasCounterpart && Try(warnings, Lacks(target, path), () => mover.CheckOccupy(data, index, target)))
-                notes.Add($"{path} will have the files of {target.Version}{purge}.");
-            else if (!hasCounterpart && isImported)
+            if (!hasCounterpart && mover.FindOccupant(data, index) is not null)
                 warnings.Add($"{Lacks(target, path)} Add that folder to the release's -State.");
+            if (!hasCounterpart || !Try(warnings, Lacks(target, path), () => mover.CheckOccupy(data, index, target)))
+                continue;
+            notes.Add($"{path} will have the files of {target.Version}{purge}.");
+            if (!mover.CanRename(data, index, target))
+                warnings.Add($"{path} becomes a mount point, so backups that stay on one file system must name it.");
         }
         return report with
         {

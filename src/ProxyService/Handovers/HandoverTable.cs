@@ -52,6 +52,19 @@ internal sealed class HandoverTable : IImports, IImportedServers
     /// <inheritdoc/>
     public ImportedData? DataOf(string application) => Imported.FirstOrDefault(data => data.Key.Application == application);
 
+    /// <summary>Whether an application has its service's data: from the import's commit, until its export begins.</summary>
+    public bool IsImported(string application)
+    {
+        // The end of an export removes the origin, so both must come from one state.
+        HandoversState state = _state;
+        return state.Handovers.FirstOrDefault(record => record.Info.Application == application) switch
+        {
+            { IsOpen: true, Info.Kind: HandoverKind.Export } => false,
+            { IsOpen: true, Info.Kind: HandoverKind.Import } import => import.IsCommitted,
+            _ => state.Origins.Any(origin => origin.Application == application),
+        };
+    }
+
     public ImportOrigin? OriginOf(string application) =>
         _state.Origins.FirstOrDefault(origin => origin.Application == application);
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
@@ -39,6 +40,14 @@ internal sealed class ServiceCommands(
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(15),
         RetryTimeout = TimeSpan.FromSeconds(15),
         ReloadTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<ReleaseKey, string> _ignoredEdits = new();
+
+    /// <summary>About edits of the host's configuration that an active version lacks.</summary>
+    public IEnumerable<string> Warnings =>
+        from edit in _ignoredEdits
+        where versions.View.IsDefault(edit.Key) && table.IsImported(edit.Key.Application)
+        select edit.Value;
 
     /// <summary>Raised when a unit has stopped or failed, although its application should run.</summary>
     public event Action? UnitDiffers;
@@ -116,9 +125,9 @@ internal sealed class ServiceCommands(
                 $"{key} cannot be reloaded. It has its configuration from its release.",
                 "Restart the unit to apply new certificates, or make a new release to change the configuration."
             );
-        var hook = new Hook(key, "reload", ReloadTimeout) { Command = [ReloadScript] };
-        if (await hooks.TryRunAsync(hook, cancellation) is { } failure)
+        if (await TryReloadAsync(key, cancellation) is { } failure)
             throw new RefusalException(ProblemCode.HookFailed, failure);
+        _ignoredEdits.TryRemove(key, out _);
     }
 
     private ReleaseKey RequireActive(string application) =>
@@ -164,27 +173,34 @@ internal sealed class ServiceCommands(
         await reconciler.WaitForRoutesAsync(cancellation);
     }
 
-    // The start fails once for each edit, and the server keeps running. A failure would interrupt a package's upgrade.
+    // The command fails once for each edit, and the server keeps running. A failure would interrupt a package's upgrade.
     private async Task CheckEditsAsync(ReleaseKey key, CancellationToken cancellation)
     {
         if (table.OriginOf(key.Application) is not { Plan: { Unit: { } name } plan } || PackageScripts.IsCalling())
             return;
+        UnitStatus unit = await units.ReadAsync(key.Application, name, cancellation);
         IEnumerable<string> files = HostEdits.FilesOf(
             plan.Variables ?? new Dictionary<string, string>(),
             table.DataOf(key.Application)?.Kind,
-            await units.ReadAsync(key.Application, name, cancellation)
+            unit
         );
         if (HostEdits.FindNew(files, SystemdUnits.MarkerOf(name)) is not { } edited)
             return;
-        UnitDiffers?.Invoke();
-        if (!CanReload(key) || !edited.EndsWith(".conf", StringComparison.Ordinal) || ReleaseRules.Covers("/etc/systemd", edited))
-            throw new RefusalException(
-                ProblemCode.HandoverBlocked,
-                $"{key} runs, but without the edit of {edited}.",
-                "Make that change with the server's own commands, Set-AppSetting or a new release."
-            );
-        await ReloadAsync(key.Application, cancellation);
+        bool isOfServer = edited.EndsWith(".conf", StringComparison.Ordinal) && !ReleaseRules.Covers("/etc/systemd", edited);
+        string? failure =
+            CanReload(key) && isOfServer
+                ? await TryReloadAsync(key, cancellation)
+                : $"{key} runs, but without the edit of {edited}. Make that change in a new release, or with Set-AppSetting.";
+        if (failure is null)
+            return;
+        _ignoredEdits[key] = TerminalText.EscapeLine(failure);
+        // Unlike a failure, this leaves the unit active, so that a stop right afterwards still has an effect.
+        _ = await tools.RunAsync("systemctl", ["cancel", unit["Job"] is [_, ..] job ? job : "0"], cancellation: cancellation);
+        throw new RefusalException(ProblemCode.VersionAlreadyRunning, failure);
     }
+
+    private Task<string?> TryReloadAsync(ReleaseKey key, CancellationToken cancellation) =>
+        hooks.TryRunAsync(new Hook(key, "reload", ReloadTimeout) { Command = [ReloadScript] }, cancellation);
 
     private bool CanReload(ReleaseKey key) => File.Exists(Path.Combine(store.Require(key).Tree, ReloadScript));
 

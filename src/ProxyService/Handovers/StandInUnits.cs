@@ -85,7 +85,7 @@ internal sealed class StandInUnits(
     public async Task<bool> ApplyAsync(string application, HostPlan plan, CancellationToken cancellation)
     {
         using IDisposable changing = await _changing.EnterAsync(application, cancellation);
-        if (!HostShell.HasSystemd || table.Find(application) is { IsOpen: true, Info.Kind: HandoverKind.Export })
+        if (!HostShell.HasSystemd || !table.IsImported(application))
             return true;
         bool isSettled = true;
         try

@@ -44,7 +44,8 @@ public sealed class UninstallVmNodeCommand : NodeActionCmdlet
     {
         string what = KeepState
             ? "Stop every guest and remove the daemon; keep releases and state"
-            : "Stop every guest and remove the daemon, every release and all state outside granted folders";
+            : "Stop every guest and remove the daemon, every release and all state outside granted folders, "
+                + "except an imported server's current data";
         if (Confirmed(node.Name, what, Force))
             Enqueue(
                 node,

@@ -14,7 +14,7 @@ BeforeDiscovery {
         @{ Job = 'restore_archive'; Result = 'before_archive', 'after_restore' }
         @{ Job = 'renew_certificate'; Result = , 'renewed' }
         @{ Job = 'change_access'; Result = 'admitted', 'rejected' }
-        @{ Job = 'edit_configuration'; Result = 'applied or refused', 'before_edit', 'active' }
+        @{ Job = 'edit_configuration'; Result = 'applied or refused', 'down', 'before_edit' }
         @{ Job = 'rotate_logs'; Result = , 'rotated' }
         @{ Job = 'update_package'; Result = 'before_update', 'restarted', 'active' }
     )
@@ -80,8 +80,9 @@ $day = {
             $null = Set-AppFolder db Disk /var/lib/disk @on
             cp -a "$TestDrive/1.0" "$TestDrive/2.0"
             $old = Get-Content "$TestDrive/1.0/release.json" | ConvertFrom-Json -AsHashtable
+            $state = $Recipe -eq 'mysql' ? @{ State = $old.state } : @{}
             $null = New-AppRelease "$TestDrive/2.0" db 2.0 -Recipe $Recipe -User $old.user -Port $old.ports -Force 3>$null `
-                -Environment ($old['environment'] ?? @{}) -MigrationStart Manual | Publish-AppVersion @on |
+                -Environment ($old['environment'] ?? @{}) -MigrationStart Manual @state | Publish-AppVersion @on |
                 Wait-AppUpgrade -TimeoutSeconds 300 -ErrorAction Stop 6>$null
             $null = Switch-AppVersion db 2.0 -MaxPause 0:03:00 -Force @on 6>$null
             Wait-Until { (Get-AppTraffic db @on).Cutover.State -ne 'Running' } -TimeoutSeconds 120 -Because 'it is cleaned up'
@@ -96,6 +97,8 @@ $day = {
         It 'is stopped while the daemon is down, and stays so when that returns' {
             Invoke-Job $managed stop_without_daemon | Should -BeExactly down, down, before_stop
         }
+
+        It 'could be exported' { { Export-AppVersion db -WhatIf @on } | Should -Not -Throw }
 
         It 'stays down after a start that has failed' {
             Invoke-Job $managed repeat_restore | Should -BeExactly failed, down, before_stop

@@ -135,6 +135,7 @@ $tests = {
         $unit = (Export-AppVersion $_ -Node $node -Force -ErrorAction Stop -WarningAction SilentlyContinue 6>$null).Unit
 
         $null = Invoke-VmTestbedCommand $machine "systemctl is-active $unit"
+        Invoke-Host $machine "grep -rlsF `"'$_'`" /etc/systemd/system --include zzz-vmproxy.conf || :" | Should -BeNullOrEmpty
         Assert-Served $_ started, moved, exported
     }
 

@@ -226,6 +226,18 @@ public sealed class DataPathsTests : IAsyncLifetime
     }
 
     [Fact]
+    public void IsImported_EndsWithTheStartOfAnExport()
+    {
+        var table = _node.Get<HandoverTable>();
+        Assert.True(table.IsImported("db"));
+
+        Begin(HandoverKind.Export, One, new HostPlan());
+        Assert.False(table.IsImported("db"));
+        table.End("db");
+        Assert.False(table.IsImported("db"));
+    }
+
+    [Fact]
     public async Task Guests_FindBothPathsOfTheImportedFolderEmpty()
     {
         var options = new GuestOptions { NodeId = "n", DataFolder = _node.Data.Root };

@@ -156,7 +156,8 @@ internal sealed class Export : IExport
             where _new is not null || ReplacesOrigin
             let index = _hook.Require("VM_STATE").Split(':').IndexOf(log)
             let state = _hook.Require("VM_HOST_STATE").Split(':')[index]
-            let isFree = !HostFiles.Exists(log) || HostFiles.LinkTarget(log) is not null
+            // The daemon removes its link to the version's folder, or its mount of it.
+            let isFree = !HostFiles.Exists(log) || HostFiles.LinkTarget(log) is not null || HostFiles.IsSame(log, state)
             let name = $"{_hook["VM_APPLICATION"]}-{_hook["VM_VERSION"]}-logs{index}"
             select new CreateLink(log, isFree && !Host.CanReplace(log, state) ? ExportFolder.Observe(state, name).Target : log),
         ];

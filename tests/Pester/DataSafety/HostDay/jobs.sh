@@ -93,17 +93,19 @@ repeat_restore() {
     read_keys
 }
 
-# A restart must apply the edit, or fail and name the file. Either way the server runs.
+# A restart must apply the edit, or fail and name the file. A stop right afterwards must work.
 edit_configuration() {
     reset_keys before_edit
     echo "$edit" >>"$configuration"
     if systemctl restart "$unit" 2>/dev/null; then
         has_edit && echo 'applied or refused'
     else
-        journalctl -o cat -u "$unit" | grep -F "without the edit of $configuration" >/dev/null && echo 'applied or refused'
+        vmproxy status 2>&1 | grep -F "without the edit of $configuration" >/dev/null && echo 'applied or refused'
     fi
+    systemctl stop "$unit"
+    is_down
+    quietly systemctl start "$unit"
     read_keys
-    for _ in {1..100}; do systemctl is-active -q "$unit" && echo active && return; sleep 0.1; done
 }
 
 check_restore() {

@@ -11,7 +11,7 @@ start_server() {
     install -d -o mysql -g mysql $data
     install -d -o mysql -g adm -m 2750 /var/log/mysql
     printf '%s\n' '[mariadbd]' "ssl_cert = $certificate" "ssl_key = $key" slow_query_log \
-        'slow_query_log_file = /var/log/mysql/slow.log' >/etc/mysql/mariadb.conf.d/70-day.cnf
+        'log_bin = /var/log/mysql/mysql-bin' 'slow_query_log_file = /var/log/mysql/slow.log' >/etc/mysql/mariadb.conf.d/70-day.cnf
     mariadb-install-db --user=mysql --skip-test-db
     # The package has this alias, which a testbed leaves out.
     ln -s /lib/systemd/system/mariadb.service /etc/systemd/system/mysql.service
@@ -29,4 +29,4 @@ admit() { sql "CREATE USER $1@localhost IDENTIFIED VIA unix_socket"; }
 reject() { sql "DROP USER $1@localhost"; }
 log_in() { runuser -u "$1" -- mariadb -e 'DO 0'; }
 check_log() { sql "SET long_query_time = 0; DO 'day$$'; DO 0" && grep -q "day$$" /var/log/mysql/slow.log; }
-adapt_configuration() { :; }
+adapt_configuration() { install -d -o mysql /var/log/mysql; }
