@@ -42,6 +42,8 @@ $tests = {
 
         # Replaces the daemon's file, and freezes the new one once it has begun to move the first data folder.
         function Start-LayoutChange {
+            # This Redis has no append-only file.
+            redis-cli -h $machine.Address --no-auth-warning -a $password SAVE | Should -Be OK
             Copy-Item (Get-BuiltFile 'vmproxy/vmproxy') "$($machine.Folder)/tmp/vmproxy"
             $null = Invoke-Host $machine 'systemctl stop vmproxy; install /tmp/vmproxy /usr/local/bin/vmproxy; sync
                 systemctl start vmproxy; daemon=$(systemctl show -P MainPID vmproxy)
@@ -124,7 +126,7 @@ $tests = {
                 Invoke-StoredClient $recipe $machine.Address marks | Should -BeExactly started, moved
                 (Get-AppTraffic $recipe -Node $node 3>$null).Active | Should -Be '2.0'
                 $path = @{ etcd = 'etcd/default'; postgresql = 'postgresql/15/main' }[$recipe] ?? $recipe
-                $null = Wait-Until { (Get-AppFolder $recipe -Node $node | Where-Object Version -EQ 2.0).HostPath } `
+                $null = Wait-Until { (Get-AppFolder $recipe -Node $node | Where-Object Version -EQ '2.0').HostPath } `
                     -Is { $_ -eq "/var/lib/$path" } -Because 'its folder has the imported path'
             }
         }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Servers;
@@ -22,7 +21,7 @@ internal sealed class DeclaredUsers(Options options)
     public bool HasPassword =>
         options.Config.Users.TryGetValue("default", out string? rules) ? !IsOpen(rules) : options.DeclaredPassword != "";
 
-    public static string Hash(string raw) => Convert.ToHexStringLower(SHA256.HashData(RawText.Encoding.GetBytes(raw)));
+    public static string Hash(string raw) => SavedPassword.Hash(raw);
 
     public static string Unrestricted(string name, string password) => $"{name} on {PasswordRule(password)} ~* &* +@all";
 

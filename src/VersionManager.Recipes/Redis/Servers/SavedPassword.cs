@@ -1,5 +1,5 @@
+using System.Security.Cryptography;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Redis.Instance;
 
 namespace VersionManager.Recipes.Redis.Servers;
 
@@ -11,8 +11,9 @@ internal sealed class SavedPassword(Options options)
     // The server reads this carried setting as a comment.
     private const string DeclarationName = "#declared-default-user";
 
-    private string Declaration =>
-        DeclaredUsers.Hash($"{options.DefaultPassword}\n{options.Config.Users.GetValueOrDefault("default")}");
+    private string Declaration => Hash($"{options.DefaultPassword}\n{options.Config.Users.GetValueOrDefault("default")}");
+
+    public static string Hash(string raw) => Convert.ToHexStringLower(SHA256.HashData(RawText.Encoding.GetBytes(raw)));
 
     /// <summary>Null if the declared password counts.</summary>
     public string? Read(StateFolder state) =>
