@@ -80,9 +80,11 @@ $day = {
             $null = Set-AppFolder db Disk /var/lib/disk @on
             cp -a "$TestDrive/1.0" "$TestDrive/2.0"
             $old = Get-Content "$TestDrive/1.0/release.json" | ConvertFrom-Json -AsHashtable
+            $variables = $old['environment'] ?? @{}
+            $variables.Remove('PGDATA')
             $state = $Recipe -eq 'mysql' ? @{ State = $old.state } : @{}
             $null = New-AppRelease "$TestDrive/2.0" db 2.0 -Recipe $Recipe -User $old.user -Port $old.ports -Force 3>$null `
-                -Environment ($old['environment'] ?? @{}) -MigrationStart Manual @state | Publish-AppVersion @on |
+                -Environment $variables -MigrationStart Manual @state | Publish-AppVersion @on |
                 Wait-AppUpgrade -TimeoutSeconds 300 -ErrorAction Stop 6>$null
             $null = Switch-AppVersion db 2.0 -MaxPause 0:03:00 -Force @on 6>$null
             Wait-Until { (Get-AppTraffic db @on).Cutover.State -ne 'Running' } -TimeoutSeconds 120 -Because 'it is cleaned up'
