@@ -54,6 +54,10 @@ public sealed class RedisHostFilesTests
 
         Assert.Empty(Found.With("cluster-enabled", "yes").With("databases", "1").Unsaved.Edits(true));
         Assert.Empty((Found.With("bind", "*").Unsaved with { IsImport = false }).Edits(true));
+        Assert.EndsWith(
+            $"\nbind ::1\n{Guard}",
+            (Found.With("bind", "::1").Unsaved with { IsImport = false, HasSavedBind = true }).Edits(true).Single().Raw
+        );
         Assert.Equal($"# user a off\r\n\n# Changed at run time.\nmaxmemory 1\nuser a on\n{Guard}", both.Edits(true).Single().Raw);
         Assert.Equal([("/var/lib/cache/acl", "user a on\n")], (users with { Config = new(["aclfile acl"]) }).Edits(true));
         Expect(facts => facts.Check(), ("", users), ("IncludedUsers", users with { Config = new(["user a off"]) }));

@@ -10,7 +10,7 @@ namespace VersionManager.Recipes.Redis.Handovers;
 /// <param name="Config">The file with its includes.</param>
 /// <param name="Text">The file alone.</param>
 /// <param name="Restored">What a restart would result in.</param>
-/// <param name="IsImport">In a guest, the recipe sets bind and protected-mode. So only an import saves them.</param>
+/// <param name="IsImport">In a guest, the recipe sets bind and protected-mode. So an export does not save its values.</param>
 internal sealed record UnsavedChanges(
     Service Service,
     ServerFacts Server,
@@ -25,7 +25,15 @@ internal sealed record UnsavedChanges(
         "Move them to {config}."
     );
 
-    private string[] Settings => [.. Server.Names.Concat(IsImport ? ["bind", "protected-mode"] : []).Where(IsChanged)];
+    /// <summary>Whether CONFIG REWRITE has saved a bind in the guest, which then is the operator's own.</summary>
+    public bool HasSavedBind { get; init; }
+
+    private string[] Settings => [.. Server.Names.Concat(AccessSettings).Where(IsChanged)];
+
+    private string[] AccessSettings =>
+        IsImport ? ["bind", "protected-mode"]
+        : HasSavedBind ? ["bind"]
+        : [];
 
     // Null if no user has changed.
     private string? UsersFile =>
@@ -35,14 +43,12 @@ internal sealed record UnsavedChanges(
     {
         server.CheckModules(config).Require();
         string? acl = config.PathOf("aclfile", service.Data) is string path ? HostFiles.Read(path) : null;
-        return new(
-            service,
-            server,
-            config,
-            HostFiles.Read(service.Config),
-            Probe.Run(service, ProbeLines(config, acl)),
-            isImport
-        );
+        return new(service, server, config, HostFiles.Read(service.Config), Probe.Run(service, ProbeLines(config, acl)), isImport)
+        {
+            HasSavedBind =
+                HostFiles.IsFile(service.State.Carried)
+                && HostConfig.Parse(HostFiles.Read(service.State.Carried))["bind"] is not null,
+        };
     }
 
     /// <summary>The probe must not use the server's files or talk to other servers. An ACL file overrides requirepass.</summary>

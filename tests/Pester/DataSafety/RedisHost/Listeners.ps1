@@ -125,3 +125,15 @@ Context 'without a password, behind an input rule' {
         }
     }
 }
+
+Context 'with a bind that CONFIG REWRITE has narrowed' {
+    It 'keeps that bind in an export' {
+        $server = Start-HostServer narrowed 6431 'bind *', 'protected-mode no'
+        $null = Import-Server $server
+        Send-Local $server 'CONFIG SET bind 127.0.0.1', 'CONFIG REWRITE' | Should -Be OK, OK
+
+        $null = Export-AppVersion narrowed @On 6>$null
+
+        Send-Local $server 'CONFIG GET bind' | Should -Be bind, 127.0.0.1
+    }
+}
