@@ -97,7 +97,7 @@ internal static class DaemonServices
             .. provider.GetRequiredService<DataPaths>().Warnings,
             .. provider.GetRequiredService<StoppedServices>().Warnings,
             .. provider.GetRequiredService<StandInUnits>().Warnings,
-            .. provider.GetRequiredService<ServiceCommands>().Warnings,
+            .. provider.GetRequiredService<HostConfiguration>().Warnings,
             .. provider.GetRequiredService<ClientCheck>().Warnings,
         ];
         return warnings.Length > 0 ? warnings : null;

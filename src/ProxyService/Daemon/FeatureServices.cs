@@ -259,6 +259,7 @@ internal static class FeatureServices
             .AddWith<StoppedServices>(parts.RunFolder)
             .AddWith<StandInUnits>(parts.RunFolder)
             .AddSingleton<RestoreMarks>()
+            .AddSingleton<HostConfiguration>()
             .AddSingleton<ServiceCommands>()
             .AddSingleton<ServiceWatch>()
             .AddWith<HostService>(parts.Network.Address)

@@ -40,17 +40,14 @@ internal static class HostEdits
             .Distinct();
     }
 
-    /// <summary>The first of some files that was edited since the last call, or since the import; null for none.</summary>
+    /// <summary>The files whose last edit is neither acknowledged nor older than the active release.</summary>
     /// <param name="files">The files.</param>
-    /// <param name="marker">A file whose modification time records that call.</param>
-    public static string? FindNew(IEnumerable<string> files, string marker)
+    /// <param name="marker">A file whose modification time is that of the import, or of a later acknowledgement.</param>
+    /// <param name="manifest">The manifest of the active release.</param>
+    public static string[] FindNew(IEnumerable<string> files, string marker, string manifest)
     {
-        if (!File.Exists(marker))
-            return null;
-        DateTime seen = File.GetLastWriteTimeUtc(marker);
-        string? edited = files.FirstOrDefault(file => File.GetLastWriteTimeUtc(file) > seen);
-        Acknowledge(marker);
-        return edited;
+        DateTime seen = new[] { marker, manifest }.Max(File.GetLastWriteTimeUtc);
+        return File.Exists(marker) ? [.. files.Where(file => File.GetLastWriteTimeUtc(file) > seen)] : [];
     }
 
     /// <summary>Makes earlier edits count as seen.</summary>

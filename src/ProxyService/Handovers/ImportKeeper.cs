@@ -31,7 +31,7 @@ internal sealed class ImportKeeper(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
     );
 
-    /// <summary>The label of this loop in the metrics.</summary>
+    /// <summary>Metrics of earlier releases have this label, and dashboards may select it.</summary>
     public override string Name => "DataLinkKeeper";
 
     /// <inheritdoc/>

@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.Contracts.Releases;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Folders;
@@ -17,7 +15,7 @@ namespace VersionManager.ProxyService.Handovers;
 /// versions keep their states, and none takes another's clients.</summary>
 internal sealed class ServiceCommands(
     HandoverTable table,
-    SystemdUnits units,
+    HostConfiguration configuration,
     StoppedServices stopped,
     RestoreMarks restores,
     VersionTable versions,
@@ -29,25 +27,13 @@ internal sealed class ServiceCommands(
     DataPathMover mover,
     FolderGrants folders,
     FollowHook follow,
-    HookRunner hooks,
     ReleaseStore store,
     ToolRunner tools,
     TimeProvider clock
 )
 {
-    private const string ReloadScript = "recipe/reload.sh";
-
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(15),
-        RetryTimeout = TimeSpan.FromSeconds(15),
-        ReloadTimeout = TimeSpan.FromMinutes(1);
-
-    private readonly ConcurrentDictionary<ReleaseKey, string> _ignoredEdits = new();
-
-    /// <summary>About edits of the host's configuration that an active version lacks.</summary>
-    public IEnumerable<string> Warnings =>
-        from edit in _ignoredEdits
-        where versions.View.IsDefault(edit.Key) && table.IsImported(edit.Key.Application)
-        select edit.Value;
+        RetryTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Raised when a unit has stopped or failed, although its application should run.</summary>
     public event Action? UnitDiffers;
@@ -85,7 +71,7 @@ internal sealed class ServiceCommands(
             restores.Forget(key);
         }
         if (wasStopped)
-            await CheckEditsAsync(key, cancellation);
+            await configuration.CheckEditsAsync(key, cancellation);
 
         bool IsOpen() => versions.View.TrafficOf(application).Open is { } open && versions.View.Serves(new(application, open));
 
@@ -115,20 +101,9 @@ internal sealed class ServiceCommands(
         bool IsExporting() => table.Find(application) is { IsOpen: true, Info.Kind: HandoverKind.Export };
     }
 
-    /// <exception cref="RefusalException">The active version has not applied the host's configuration.</exception>
-    public async Task ReloadAsync(string application, CancellationToken cancellation)
-    {
-        ReleaseKey key = RequireActive(application);
-        if (!CanReload(key))
-            throw new RefusalException(
-                ProblemCode.HookMissing,
-                $"{key} cannot be reloaded. It has its configuration from its release.",
-                "Restart the unit to apply new certificates, or make a new release to change the configuration."
-            );
-        if (await TryReloadAsync(key, cancellation) is { } failure)
-            throw new RefusalException(ProblemCode.HookFailed, failure);
-        _ignoredEdits.TryRemove(key, out _);
-    }
+    /// <inheritdoc cref="HostConfiguration.ReloadAsync"/>
+    public Task ReloadAsync(string application, CancellationToken cancellation) =>
+        configuration.ReloadAsync(RequireActive(application), cancellation);
 
     private ReleaseKey RequireActive(string application) =>
         versions.View.TrafficOf(application).Active is { } active && versions.View.StateOf(new(application, active)).ShallRun
@@ -172,37 +147,6 @@ internal sealed class ServiceCommands(
         restores.NoteStop(application);
         await reconciler.WaitForRoutesAsync(cancellation);
     }
-
-    // The command fails once for each edit, and the server keeps running. A failure would interrupt a package's upgrade.
-    private async Task CheckEditsAsync(ReleaseKey key, CancellationToken cancellation)
-    {
-        if (table.OriginOf(key.Application) is not { Plan: { Unit: { } name } plan } || PackageScripts.IsCalling())
-            return;
-        UnitStatus unit = await units.ReadAsync(key.Application, name, cancellation);
-        IEnumerable<string> files = HostEdits.FilesOf(
-            plan.Variables ?? new Dictionary<string, string>(),
-            table.DataOf(key.Application)?.Kind,
-            unit
-        );
-        if (HostEdits.FindNew(files, SystemdUnits.MarkerOf(name)) is not { } edited)
-            return;
-        bool isOfServer = edited.EndsWith(".conf", StringComparison.Ordinal) && !ReleaseRules.Covers("/etc/systemd", edited);
-        string? failure =
-            CanReload(key) && isOfServer
-                ? await TryReloadAsync(key, cancellation)
-                : $"{key} runs, but without the edit of {edited}. Make that change in a new release, or with Set-AppSetting.";
-        if (failure is null)
-            return;
-        _ignoredEdits[key] = TerminalText.EscapeLine(failure);
-        // Unlike a failure, this leaves the unit active, so that a stop right afterwards still has an effect.
-        _ = await tools.RunAsync("systemctl", ["cancel", unit["Job"] is [_, ..] job ? job : "0"], cancellation: cancellation);
-        throw new RefusalException(ProblemCode.VersionAlreadyRunning, failure);
-    }
-
-    private Task<string?> TryReloadAsync(ReleaseKey key, CancellationToken cancellation) =>
-        hooks.TryRunAsync(new Hook(key, "reload", ReloadTimeout) { Command = [ReloadScript] }, cancellation);
-
-    private bool CanReload(ReleaseKey key) => File.Exists(Path.Combine(store.Require(key).Tree, ReloadScript));
 
     private async Task CheckRestoreAsync(ReleaseKey key, CancellationToken cancellation)
     {

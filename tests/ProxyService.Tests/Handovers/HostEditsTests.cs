@@ -28,17 +28,21 @@ public sealed class HostEditsTests : IDisposable
         );
     }
 
-    [Fact]
-    public void FindNew_ReportsAnEditOnce()
+    [Theory]
+    [InlineData("marker")]
+    [InlineData("manifest")]
+    public void FindNew_ReportsAnEdit_UntilOneOfTheseIsNewer(string newer)
     {
-        (string marker, string file) = ($"{_folder}/marker", $"{_folder}/file");
-        foreach ((string path, int minutes) in new[] { (marker, -2), (file, -1) })
+        (string marker, string manifest, string file) = ($"{_folder}/marker", $"{_folder}/manifest", $"{_folder}/file");
+        foreach ((string path, int minutes) in new[] { (marker, -2), (manifest, -2), (file, -1) })
         {
             File.WriteAllText(path, "");
             File.SetLastWriteTimeUtc(path, DateTime.UtcNow.AddMinutes(minutes));
         }
 
-        Assert.Equal(file, HostEdits.FindNew([$"{_folder}/missing", file], marker));
-        Assert.Null(HostEdits.FindNew([file], marker));
+        Assert.Equal([file], HostEdits.FindNew([$"{_folder}/missing", file], marker, manifest));
+        Assert.Equal([file], HostEdits.FindNew([file], marker, manifest));
+        HostEdits.Acknowledge($"{_folder}/{newer}");
+        Assert.Empty(HostEdits.FindNew([file], marker, manifest));
     }
 }
