@@ -106,6 +106,10 @@ $day = {
             Invoke-Job $managed repeat_restore | Should -BeExactly failed, down, before_stop
         }
 
+        It 'runs no program that a later drop-in names' {
+            Invoke-Job $managed override_start | Should -BeExactly failed, before_stop
+        }
+
         It 'goes back with the restored data, and not with what the older version has followed' {
             $null = Invoke-Job $managed restore_backup
 

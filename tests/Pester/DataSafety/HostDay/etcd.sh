@@ -24,5 +24,5 @@ has_edit() { curl -sk $ETCDCTL_ENDPOINTS/metrics | grep 'quota_backend_bytes 7.7
 admit() { etcdctl user add "$1:secret"; }
 reject() { etcdctl user delete "$1"; }
 log_in() { etcdctl user get "$1"; }
-check_log() { write_key logged; }
+check_log() { admit "day$$" >/dev/null && await_log "day$$"; }
 adapt_configuration() { :; }

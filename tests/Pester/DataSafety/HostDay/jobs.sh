@@ -87,25 +87,51 @@ repeat_restore() {
     systemctl start "$unit" 2>/dev/null || echo failed
     systemctl stop "$unit"
     chmod 700 "$data"
-    sleep 10
+    vmproxy status 2>&1 | grep 'stopped with systemctl' >/dev/null
     pgrep -x "$process" || echo down
     quietly systemctl start "$unit"
     read_keys
 }
 
-# A restart must apply the edit, or fail and name the file. A stop right afterwards must work.
+# An operator's drop-in that sorts last must not start a second server on the data.
+override_start() {
+    local file=/etc/systemd/system/$unit.service.d/~~operator.conf
+    reset_keys before_stop
+    systemctl stop "$unit"
+    printf '%s\n' '[Service]' ExecStart= ExecStart=/bin/true >"$file"
+    systemctl daemon-reload
+    systemctl start "$unit" 2>/dev/null || echo failed
+    rm "$file"
+    systemctl daemon-reload
+    quietly systemctl start "$unit"
+    read_keys
+}
+
+# Every restart must apply the edit, or fail and name the file. A stop right afterwards must work.
 edit_configuration() {
+    local advice=
     reset_keys before_edit
     echo "$edit" >>"$configuration"
-    if systemctl restart "$unit" 2>/dev/null; then
+    if systemctl restart "$unit" 2>/dev/null || systemctl restart "$unit" 2>/dev/null; then
         has_edit && echo 'applied or refused'
     else
-        vmproxy status 2>&1 | grep -F "without the edit of $configuration" >/dev/null && echo 'applied or refused'
+        advice=$(vmproxy status 2>&1 | grep -F "without the edit of $configuration") && echo 'applied or refused'
     fi
     systemctl stop "$unit"
     is_down
+    [[ ! $advice =~ \'touch\ ([^\']+) ]] || touch "${BASH_REMATCH[1]}"
     quietly systemctl start "$unit"
     read_keys
+}
+
+# Waits for a text in the server's log, wherever that is. The import's plan says that the file stops growing.
+await_log() {
+    for _ in {1..50}; do
+        { cat "${@:2}" /var/lib/vmproxy/guests/db/*/log 2>/dev/null || : && journalctl -o cat -u "$unit"; } |
+            grep -aF "$1" >/dev/null && return
+        sleep 0.1
+    done
+    return 1
 }
 
 check_restore() {

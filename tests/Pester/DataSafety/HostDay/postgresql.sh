@@ -35,10 +35,7 @@ reject() {
 log_in() { runuser -u "$1" -- psql -XAtc 'SELECT 1' postgres; }
 
 # The import's plan says that the file stops growing.
-check_log() {
-    sql "DO \$\$BEGIN RAISE LOG 'day$$'; END\$\$" && sleep 1
-    grep -qs "day$$" /var/log/postgresql/postgresql-15-main.log /var/lib/vmproxy/guests/db/*/log
-}
+check_log() { sql "DO \$\$BEGIN RAISE LOG 'day$$'; END\$\$" && await_log "day$$" /var/log/postgresql/postgresql-15-main.log; }
 
 adapt_configuration() {
     sed -i /VersionManager/d /etc/postgresql/15/main/*.conf

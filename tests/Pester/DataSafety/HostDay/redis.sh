@@ -24,7 +24,18 @@ admit() { usermod -aG redis "$1"; }
 reject() { gpasswd -d "$1" redis; }
 log_in() { runuser -u "$1" -- redis-cli -e -s $socket PING; }
 
-# The import's plan says that the file stops growing.
-check_log() { cli SAVE >/dev/null && grep -qs 'DB saved' /var/log/redis/redis-server.log /var/lib/vmproxy/guests/db/*/log; }
+# The line has no text of the client's, so the lines are counted.
+check_log() {
+    local before
+    before=$(count_saves)
+    cli SAVE >/dev/null
+    for _ in {1..50}; do
+        (($(count_saves) == before)) || return 0
+        sleep 0.1
+    done
+    return 1
+}
+
+count_saves() { cat /var/log/redis/redis-server.log /var/lib/vmproxy/guests/db/*/log 2>/dev/null | grep -ac 'DB saved' || :; }
 
 adapt_configuration() { sed -i '/VersionManager/Id' /etc/redis/redis.conf; }
