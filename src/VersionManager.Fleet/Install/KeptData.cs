@@ -19,7 +19,8 @@ internal static class KeptData
                 v=${f#"$s"/guests/}; v=${v%/state/*}
                 [ -d "$f" ] || continue
                 find "$s/guests/${v%/*}" -mindepth 3 -maxdepth 3 -path '*/state/*' -lname '/*' | grep -q . ||
-                    sed -n '/"origins"/,$p' "$s/state/handovers.json" 2>/dev/null | grep -qF "\"application\": \"${v%/*}\"" || continue
+                    sed -n '/"origins"/,$p' "$s/state/handovers.json" 2>/dev/null |
+                    grep -qF "\"application\": \"${v%/*}\"" || continue
                 case $active in *" $v "*) ;; *" ${v%/*}/"*) continue ;; esac
                 if mountpoint -q "$s"; then k=$s/kept; else k=$s-kept; fi
                 install -d -m 700 "$k"
@@ -44,8 +45,9 @@ internal static class KeptData
             return $"{kept} It may be stale, because {current} was active.";
         return hasUnit
             ? $"{kept} It is the current data. To serve it, move it to the server's data path, and run that version's server on "
-                + "it, or on its subfolder 'data' if it has one. To use the imported unit, delete its file vmproxy.blocked and any "
-                + "configuration lines with 'VersionManager'. Settings that were changed since the import must be set again."
+                + "it, or on its subfolder 'data' if it has one. To use the imported unit, delete its file vmproxy.blocked "
+                + "and any configuration lines with 'VersionManager'. Settings that were changed since the import must be "
+                + "set again."
             : kept;
     }
 }
