@@ -28,6 +28,7 @@ internal sealed record NodeTool(string Program, string Package, string? RpmPacka
         new("unshare", "util-linux", "util-linux", "confines rsync"),
         new("flock", "util-linux", "util-linux", "runs the commands of an import or export one at a time"),
         new("tar", "tar", "tar", "unpacks the root archives of releases"),
+        new("find", "findutils", "findutils", "detects that a stopped server's data was restored"),
         new("cp", "coreutils", "coreutils", "fills new state folders"),
         new("env", "coreutils", "coreutils", "starts rsync and tar"),
         new("/bin/rm", "coreutils", "coreutils", "deletes folders"),

@@ -47,7 +47,7 @@ public sealed partial class NodeToolTests
         string control = File.ReadAllText(Checkout.PathOf("scripts/build/debian/control"));
         string[] depends = control.Split("Depends:")[1].Split("Suggests:")[0].Split([',', '|', ' ', '\n']);
         Assert.Equal(
-            ["util-linux", "tar", "coreutils", "dash"],
+            ["util-linux", "tar", "findutils", "coreutils", "dash"],
             PackageManager.Apt.PackagesOf(NodeTool.All.Where(tool => tool.Required)).Except(depends)
         );
     }
