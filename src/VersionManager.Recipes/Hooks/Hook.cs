@@ -18,6 +18,9 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     /// <summary>What the hook is doing. The message of a failure starts with it.</summary>
     public string? Activity { get; set; }
 
+    /// <summary>What threatens a replication that may still work. <see cref="Readiness"/> reports it as an alert.</summary>
+    public string? FollowWarning { get; set; }
+
     public PreparedConnections Prepared { get; private init; } = new();
 
     /// <summary>A variable, or null if it is absent or empty.</summary>
@@ -63,6 +66,8 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
             report["stalled"] = true;
         if (needsRebuild)
             report["needsRebuild"] = true;
+        if (FollowWarning is not null)
+            report["warning"] = OneLine(FollowWarning);
         Report(report, message, lagBytes);
     }
 

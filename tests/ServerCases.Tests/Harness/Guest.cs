@@ -94,6 +94,13 @@ public sealed class Guest : IAsyncDisposable
         await KillAsync();
     }
 
+    /// <summary>Suspends the guest's processes, as a frozen cgroup or a hung disk would, until the result is disposed of.</summary>
+    public IDisposable Freeze()
+    {
+        Signal("-STOP");
+        return new Thaw(this);
+    }
+
     /// <summary>Kills all of the guest's processes at once. Their files keep what has been written.</summary>
     public async Task KillAsync()
     {
@@ -160,6 +167,9 @@ public sealed class Guest : IAsyncDisposable
     private static ProcessStartInfo WithErrors(string[] command) =>
         new("/bin/bash", ["-c", "exec \"$@\" 2>&1", "bash", .. command]);
 
+    // In a PID namespace, -1 means all of its processes except the first and the caller.
+    private void Signal(string signal) => Tool.Run("nsenter", "--target", _initId, "--pid", "kill", signal, "--", "-1");
+
     private Dictionary<string, string> Variables(string home)
     {
         var variables = new Dictionary<string, string>
@@ -192,5 +202,10 @@ public sealed class Guest : IAsyncDisposable
         foreach ((string name, string value) in Release.Environment)
             variables[name] = value;
         return variables;
+    }
+
+    private sealed class Thaw(Guest guest) : IDisposable
+    {
+        public void Dispose() => guest.Signal("-CONT");
     }
 }

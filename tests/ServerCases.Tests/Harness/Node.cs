@@ -12,6 +12,14 @@ public sealed class Node(string address) : IDisposable
 
     public string Folder => _disk.Folder;
 
+    /// <summary>Changes the disk's size, so that this many megabytes are free.</summary>
+    public void LeaveFree(int megabytes)
+    {
+        var disk = new DriveInfo(Folder);
+        long kilobytes = ((disk.TotalSize - disk.AvailableFreeSpace) >> 10) + ((long)megabytes << 10);
+        Tool.Run("mount", "-o", $"remount,size={kilobytes}k", Folder);
+    }
+
     /// <summary>Where a version's state folder is on this machine.</summary>
     public string StateFolder(string version, int index = 0) => $"{Folder}/versions/{version}/state/{index}";
 

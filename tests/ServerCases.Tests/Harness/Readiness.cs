@@ -8,7 +8,8 @@ public sealed record Readiness(
     string Message = "",
     bool Stalled = false,
     long? LagBytes = null,
-    bool NeedsRebuild = false
+    bool NeedsRebuild = false,
+    string? Warning = null
 )
 {
     /// <summary>As for the daemon, a failure or any other last line means not ready.</summary>
