@@ -100,6 +100,7 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
             await PutUpTableAsync(current, live(), cancellation);
             // Kernels before 5.12 let datagrams through meanwhile.
             EarlierDatagrams.Forget(current.Defaults);
+            EarlierConnections.Forget(current.Served);
         }
         IReadOnlyList<string> routing = await _routing.FindDamageAsync(cancellation);
         if (routing.Count > 0)

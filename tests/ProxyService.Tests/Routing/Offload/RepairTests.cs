@@ -66,6 +66,20 @@ public sealed class RepairTests(OffloadedNetwork network)
     }
 
     [Fact]
+    public async Task LocalClient_ThatConnectsWhileTheRulesAreMissing_IsServedAfterTheRepair()
+    {
+        using IDisposable server = network.B["1.0"].ServeTagged(Port, "1.0");
+        network.B.Namespace.Run("nft", "flush", "ruleset");
+        // The kernel has sent the first SYN when the call returns.
+        Task<Socket> connecting = network.B.Namespace.ConnectAsync(network.B.Address, Port);
+
+        await network.B.RepairAsync();
+
+        using Socket client = await connecting;
+        Assert.EndsWith("local", await client.AskAsync("local"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Guard_ThatEndedWithTheProcessOfNft_IsPutBack()
     {
         string[] guard = ["list", "table", "ip", "vmproxy_guard"];
