@@ -51,7 +51,7 @@ groups:
         expr: vmproxy_rollback_broken == 1
         for: 2m
         labels: { severity: warning }
-        annotations: { summary: "The older version of {{ $labels.application }} no longer follows. See Get-AppTraffic." }
+        annotations: { summary: "The quick rollback of {{ $labels.application }} is lost or at risk. See Get-AppTraffic." }
 
   - name: versionmanager-rollouts
     rules:

@@ -182,7 +182,7 @@ internal sealed class CutoverPlanner(
         [
             .. from member in selection.Members.OrderBy(member => member.Key, StringComparer.Ordinal)
             where member.Value.Lag?.Follower == target
-            select member.Value.Lag!.Describe(member.Key),
+            select PrintableText.Of(member.Value.Lag!.Describe(member.Key)),
         ];
         return lags is [] ? null : $"{string.Join(' ', lags)} Later writes may be missing too.";
     }

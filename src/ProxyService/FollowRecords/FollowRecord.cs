@@ -33,6 +33,9 @@ internal sealed record FollowRecord(
     /// <summary>Why the last rebuild has not ended the interruption; null if there was none.</summary>
     public string? RebuildFailure { get; init; }
 
+    /// <summary>When the last report that was ready arrived; null if none has.</summary>
+    public DateTimeOffset? ReadyAt { get; init; }
+
     /// <summary>Says that the predecessor differs, has stalled or has stopped following; null otherwise.</summary>
     [JsonIgnore]
     public string? Diagnosis =>
@@ -40,9 +43,11 @@ internal sealed record FollowRecord(
             ? $"{Application} {Predecessor} {problem}. {Interruption?.Reason ?? Report?.Message}".TrimEnd()
             : null;
 
-    /// <summary>The diagnosis, with its remedy if the hook offers one.</summary>
+    /// <summary>The diagnosis, with its remedy if the hook offers one, and the hook's own warning.</summary>
     [JsonIgnore]
-    public string? Warning =>
+    public string? Warning => $"{DiagnosisWithRemedy} {Report?.Warning}".Trim() is [_, ..] text ? text : null;
+
+    private string? DiagnosisWithRemedy =>
         Interruption is not { NeedsRebuild: true }
             ? Diagnosis
             : Diagnosis
@@ -54,8 +59,9 @@ internal sealed record FollowRecord(
         {
             { Verification.Differences: [_, ..] names } => $"differs from {Version} in {string.Join(", ", names)}",
             { Report.Stalled: true } => $"has stalled, and no longer gets the writes of {Version}",
-            { WasReady: true, Report.Ready: false, IsVerifying: false } or { Interruption.NeedsRebuild: true } =>
-                $"no longer follows {Version}, so a rollback will copy everything",
+            { Interruption.NeedsRebuild: true } => $"no longer follows {Version}, so a rollback will copy everything",
+            { WasReady: true, Report.Ready: false, IsVerifying: false } =>
+                $"no longer follows {Version}, so a rollback may wait or copy everything",
             _ => null,
         };
 
@@ -66,11 +72,14 @@ internal sealed record FollowRecord(
         VerificationInfo? verification = run.Verification ?? (isReplaced ? null : Verification);
         FollowReport report = run.Report with { Ready = run.Report.Ready && verification is not { Differences.Count: > 0 } };
         FollowInterruption? interruption = InterruptionAfter(run, now);
+        bool isFollowing = report is { Ready: true } or { LagBytes: not null } || run.IsVerifying;
+        var lag = new FollowLag(Predecessor, report.LagBytes, now) { Status = report.LagBytes is null ? report.Message : null };
         return this with
         {
             Report = report,
+            ReadyAt = report.Ready ? now : ReadyAt,
             WasReady = WasReady || report.Ready || (run.IsVerifying && verification!.Coverage > 0),
-            LastLag = report is { Ready: true } or { LagBytes: not null } ? new(Predecessor, report.LagBytes, now) : LastLag,
+            LastLag = isFollowing ? lag : LastLag,
             Verification = verification,
             IsVerifying = run.IsVerifying,
             Interruption = interruption,
@@ -101,12 +110,14 @@ internal sealed record FollowRecord(
 /// <param name="Message">The hook's message, or why it failed.</param>
 /// <param name="Stalled">Whether the replication cannot go on without an operator.</param>
 /// <param name="NeedsRebuild">Whether it has ended, and the hook can rebuild the predecessor.</param>
+/// <param name="Warning">What threatens the replication or a quick rollback, although writes may still arrive.</param>
 internal sealed record FollowReport(
     [property: JsonRequired] bool Ready,
     long? LagBytes = null,
     string? Message = null,
     bool Stalled = false,
-    bool NeedsRebuild = false
+    bool NeedsRebuild = false,
+    string? Warning = null
 );
 
 /// <summary>The result of one run of a follow hook.</summary>

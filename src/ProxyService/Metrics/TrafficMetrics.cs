@@ -24,7 +24,7 @@ internal sealed class TrafficMetrics(TrafficReport report)
         );
         Gauge(
             "vmproxy_rollback_broken",
-            "1 if the older version differs, has stalled or has stopped following.",
+            "1 if a quick rollback is lost or at risk.",
             traffic => traffic.RollbackWarning is null ? 0 : 1
         );
         Gauge("vmproxy_rollback_lag_bytes", "How far the older version is behind.", traffic => traffic.RollbackLagBytes);

@@ -128,6 +128,7 @@ internal sealed class TrafficReport
         return traffic with
         {
             RollbackReady = report.Ready,
+            RollbackReadyAt = follow.ReadyAt,
             RollbackLagBytes = report.LagBytes,
             RollbackStatus = rebuild is null ? report.Message : Printable($"Rebuilding {follow.Predecessor}: {rebuild.Message}"),
             RollbackWarning = warning,

@@ -25,7 +25,8 @@ internal sealed record FollowInterruption(
                 + $"Expect to lose every write since the switch.{reason}";
         string lag = Before.Bytes > 0 ? Invariant($", when it was already {Before.Bytes} bytes behind") : "";
         return $"On {address}, replication to {Follower} ended between {Utc(Before.Time)} and {Utc(Noticed)} UTC{lag}. "
-            + $"Every later write will be lost.{reason}";
+            + $"Every later write will be lost.{reason}"
+            + (Before.Status is null ? "" : $" Its report before that was: {Before.Status}");
     }
 
     private static string Utc(DateTimeOffset time) => Invariant($"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss}");

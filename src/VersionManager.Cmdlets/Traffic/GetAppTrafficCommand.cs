@@ -6,9 +6,9 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Gets the version that has an application's clients on each node, and the current or last cutover.</summary>
 /// <remarks>
-/// If the active release has a follow hook, RollbackReady, RollbackLagBytes and RollbackStatus say whether the older version
-/// follows it. A warning gives the reason if it no longer does, has stalled or differs. Verification says how far a following or
-/// waiting copy has been compared, and Cutover.Verification what the last cutover compared.
+/// If the active release has a follow hook, RollbackReady says whether a rollback would be accepted and quick, and
+/// RollbackReadyAt when that was last so. A warning gives the reason if it is lost or at risk. Verification says how far a
+/// following or waiting copy has been compared, and Cutover.Verification what the last cutover compared.
 /// </remarks>
 /// <example>
 /// <code>Get-AppTraffic shop</code>

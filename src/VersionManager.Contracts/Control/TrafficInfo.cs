@@ -40,9 +40,12 @@ public record TrafficInfo(
     CutoverInfo? Cutover
 )
 {
-    /// <summary>Whether the older version follows the active one, so that a rollback needs no full copy. False after a
-    /// difference. Null if the active release has no follow hook, or no predecessor.</summary>
+    /// <summary>Whether a rollback would be accepted, and would need no full copy, as the follow hook last reported it. Null if
+    /// the active release has no follow hook, or no predecessor.</summary>
     public bool? RollbackReady { get; init; }
+
+    /// <summary>When the follow hook last reported that the rollback was ready; null if it has not since the switch.</summary>
+    public DateTimeOffset? RollbackReadyAt { get; init; }
 
     /// <summary>How far the older version is behind, as the follow hook last reported it; null if unknown.</summary>
     public long? RollbackLagBytes { get; init; }
@@ -50,7 +53,7 @@ public record TrafficInfo(
     /// <summary>The follow hook's last message, or why a rollback is not ready.</summary>
     public string? RollbackStatus { get; init; }
 
-    /// <summary>Says that the older version differs, has stalled or no longer follows; null otherwise.</summary>
+    /// <summary>Says that a quick rollback is lost or at risk, and why; null otherwise.</summary>
     public string? RollbackWarning { get; init; }
 
     /// <summary>Whether the older version is getting a new copy. The rollback's status has the progress.</summary>

@@ -52,9 +52,76 @@ public sealed class FollowTests
         _follow = new CommandResult(1, "The slot was lost.");
         await SkipUntilAsync(node, () => node.Traffic().RollbackReady == false);
         Assert.Equal(
-            "db 1.0 no longer follows 2.0, so a rollback will copy everything. The slot was lost.",
+            "db 1.0 no longer follows 2.0, so a rollback may wait or copy everything. The slot was lost.",
             node.Traffic().RollbackWarning
         );
+    }
+
+    [Fact]
+    public async Task Follow_HookWarnsWhileReady_AlertsAndStaysReady()
+    {
+        await using NodeHarness node = await FollowingAsync();
+        _follow = new CommandResult(0, """{"ready":true,"warning":"The disk is nearly full."}""");
+        await SkipUntilAsync(node, () => node.Traffic().RollbackWarning is not null);
+        Assert.True(node.Traffic() is { RollbackReady: true, RollbackWarning: "The disk is nearly full." });
+    }
+
+    [Fact]
+    public async Task Follow_HookFailsAsItsGuestCrashes_RunsAgainAfterTheRestart()
+    {
+        await using NodeHarness node = await FollowingAsync();
+        var running = new TaskCompletionSource();
+        node.Guests.During = async (command, token) =>
+        {
+            if (command.Environment.GetValueOrDefault("VM_PHASE") != "follow" || !running.TrySetResult())
+                return;
+            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw new IOException("The guest has closed the connection.");
+        };
+        await SkipUntilAsync(node, () => running.Task.IsCompleted);
+        _follow = new CommandResult(0, """{"ready":true,"lagBytes":1}""");
+
+        node.Guests.End(Two, "It crashed.");
+
+        await SkipUntilAsync(node, () => node.Traffic().RollbackLagBytes == 1);
+        Assert.True(node.Traffic().RollbackReady);
+    }
+
+    [Fact]
+    public async Task Follow_NoLongerReady_KeepsTheTimeOfTheLastReadyReport()
+    {
+        await using NodeHarness node = await FollowingAsync();
+        _follow = new CommandResult(0, """{"ready":false,"lagBytes":1}""");
+        await SkipUntilAsync(node, () => node.Traffic().RollbackLagBytes == 1);
+        DateTimeOffset readyAt = Assert.NotNull(node.Traffic().RollbackReadyAt);
+
+        _follow = new CommandResult(0, """{"ready":false,"lagBytes":2}""");
+        await SkipUntilAsync(node, () => node.Traffic().RollbackLagBytes == 2);
+        Assert.Equal(readyAt, node.Traffic().RollbackReadyAt);
+    }
+
+    [Fact]
+    public async Task NewerVersionDown_SomeWritesWereNotReplicated_ThePlanNamesThem()
+    {
+        await using NodeHarness node = await FollowingAsync();
+        _follow = new CommandResult(0, """{"ready":true,"message":"Large objects arrive only in a pause."}""");
+        await SkipUntilAsync(node, () => node.Traffic().RollbackLagBytes is null);
+        node.Guests.Before = (step, _, token) => Task.Delay(step == UpgradeStep.Boot ? Timeout.Infinite : 0, token);
+        node.Guests.End(Two, "It crashed.");
+        await node.UntilAsync(() => node.Traffic().RollbackStatus == "2.0 is not running.");
+
+        (_, byte[] plan) = await node.SendAsync("POST", "/v1/traffic/db/plan", To(One, "\"acceptDataLoss\":true"));
+        Assert.Contains("Large objects arrive only in a pause.", Encoding.UTF8.GetString(plan), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rebuild_FollowerLacksMoreThanAPauseMayCopy_Starts()
+    {
+        await using NodeHarness node = await FollowingAsync();
+        node.Guests.During = (command, token) => Task.Delay(IsRebuild(command) ? Timeout.Infinite : 0, token);
+        _follow = new CommandResult(0, """{"ready":false,"lagBytes":0,"warning":"Too many large objects."}""");
+        await node.SendAsync("POST", RebuildPath);
+        Assert.True(node.Traffic().IsRebuilding);
     }
 
     [Fact]

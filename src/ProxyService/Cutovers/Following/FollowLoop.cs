@@ -43,14 +43,7 @@ internal sealed partial class FollowLoop(
                     await versions.WaitAsync(view => DutyOf(key, view) != duty || !followers.HasHook(key), cancellation);
                     continue;
                 }
-                table.Remove(other => !followers.HasHook(other));
-                table.Set(followers.RecordOf(key, duty.Predecessor, duty.Generation));
-                bool hasEnded = await versions.RunWhileAsync(
-                    view => DutyOf(key, view) == duty,
-                    token => duty.Follows ? FollowAsync(key, duty, token) : UnfollowAsync(key, token),
-                    cancellation
-                );
-                done = hasEnded ? duty : null;
+                done = await TryFulfilAsync(key, duty, cancellation) ? duty : null;
             }
         }
         finally
@@ -87,6 +80,30 @@ internal sealed partial class FollowLoop(
         {
             if (table.Find(key) is { } record)
                 table.Set(record with { RebuildFailure = failure });
+        }
+    }
+
+    // An error that ended the loop would leave the last report standing until the daemon restarts.
+    private async Task<bool> TryFulfilAsync(ReleaseKey key, Duty duty, CancellationToken cancellation)
+    {
+        try
+        {
+            table.Remove(other => !followers.HasHook(other));
+            table.Set(followers.RecordOf(key, duty.Predecessor, duty.Generation));
+            return await versions.RunWhileAsync(
+                view => DutyOf(key, view) == duty,
+                token => duty.Follows ? FollowAsync(key, duty, token) : UnfollowAsync(key, token),
+                cancellation
+            );
+        }
+        catch (Exception error) when (!cancellation.IsCancellationRequested)
+        {
+            // A hook also fails when its guest goes down, which has ended the duty.
+            if (DutyOf(key, versions.View) != duty)
+                return false;
+            TrafficLog.Crashed(log, key.Application, error);
+            await Task.Delay(Interval, clock, cancellation);
+            return false;
         }
     }
 
@@ -138,7 +155,8 @@ internal sealed partial class FollowLoop(
             after = before.With(run, clock.GetUtcNow());
             table.Set(after);
         }
-        if (before.Warning is null && after.Warning is { } warning)
+        bool isWorse = before.Warning is null || (before.Diagnosis is null && after.Diagnosis is not null);
+        if (isWorse && after.Warning is { } warning)
             LogNotReady(log, warning);
         else if (after.Report is { Ready: true } && before.Report is not { Ready: true })
             LogReady(log, after.Application, after.Predecessor, after.Version);

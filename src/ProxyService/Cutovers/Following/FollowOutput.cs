@@ -30,6 +30,7 @@ internal static class FollowOutput
             {
                 Ready = report.Ready && !report.Stalled && !report.NeedsRebuild,
                 Message = message,
+                Warning = string.IsNullOrWhiteSpace(report.Warning) ? null : Printable(report.Warning),
             },
             IsReported: true
         );

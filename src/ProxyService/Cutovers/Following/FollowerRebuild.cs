@@ -47,7 +47,8 @@ internal sealed class FollowerRebuild(
                 $"{active} is not running, or a cutover, stop or restart is in progress.",
                 "Get-AppTraffic shows it."
             );
-        if (!run.Report.NeedsRebuild)
+        // A follower that gets the writes can still lack more than a pause may copy.
+        if (run.Report is not ({ NeedsRebuild: true } or { Ready: false, Warning: not null }))
         {
             if (run.Report.Ready || run.IsVerifying)
                 return;
