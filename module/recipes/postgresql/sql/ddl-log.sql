@@ -51,15 +51,18 @@ BEGIN
             ALTER PUBLICATION vmproxy_cutover SET TABLE vmproxy_cutover.markers;
             IF carries THEN
                 ALTER PUBLICATION vmproxy_cutover ADD TABLE vmproxy_cutover.migrations;
-                -- Otherwise a dump would have these entries without their publication.
-                CALL vmproxy_cutover.hide(NULL);
             END IF;
+            -- Otherwise a dump would have these entries without their publication.
+            CALL vmproxy_cutover.hide(NULL);
         END IF;
     ELSIF tg_event = 'table_rewrite' THEN
         -- The older server would compute other values.
         INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, oid::regclass || ' (it rewrites the rows)' FROM pg_class
         WHERE oid = pg_event_trigger_table_rewrite_oid() AND relpersistence <> 't' AND pg_relation_size(oid) > 0;
     ELSIF tg_event = 'sql_drop' THEN
+        IF EXISTS (SELECT FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table' AND NOT is_temporary) THEN
+            CALL vmproxy_cutover.forget_dropped();
+        END IF;
         IF carries THEN
             IF vmproxy_cutover.carry_drop(tg_tag) THEN
                 RETURN;
@@ -97,7 +100,6 @@ BEGIN
             IF carries AND tg_tag = 'ALTER TABLE' AND obstacle = 'no replica identity' THEN
                 INSERT INTO vmproxy_cutover.nested DEFAULT VALUES;
                 CALL vmproxy_cutover.publish(altered);
-                CALL vmproxy_cutover.hide(altered);
                 DELETE FROM vmproxy_cutover.nested;
                 CONTINUE;
             END IF;

@@ -1,5 +1,5 @@
 -- UPDATE and DELETE fail on a published table that has no replica identity. Such a table gets REPLICA IDENTITY FULL until the
--- cleanup. A dump writes a regclass as a name, so this list is valid on the target too.
+-- cleanup.
 CREATE TABLE vmproxy_cutover.identities (relation regclass PRIMARY KEY, original text CHECK (original IN ('DEFAULT', 'NOTHING')));
 
 CREATE VIEW vmproxy_cutover.published AS
@@ -19,6 +19,24 @@ CREATE FUNCTION vmproxy_cutover.can_omit_key(relation regclass) RETURNS boolean 
         WHERE indexrelid = pg_get_replica_identity_index(relation) AND attstorage <> 'p')
 $$;
 
+-- Hides a table's entry in the publication, or with null all, if hide.sql has hidden the publication. No command makes an entry a
+-- member of an extension. That replaces its dependency on the table.
+CREATE PROCEDURE vmproxy_cutover.hide(relation regclass) LANGUAGE sql AS $$
+    UPDATE pg_depend d SET refclassid = member.refclassid, refobjid = member.refobjid, deptype = 'e'
+    FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid
+        JOIN pg_depend member ON (member.classid, member.objid, member.deptype) = (p.tableoid, p.oid, 'e')
+    WHERE (d.classid, d.objid, d.refclassid) = (r.tableoid, r.oid, 'pg_class'::regclass) AND pubname = 'vmproxy_cutover'
+        AND prrelid BETWEEN coalesce(relation::oid, 0) AND coalesce(relation::oid, 4294967295::oid)
+$$;
+
+-- So DROP TABLE leaves the entry, and the event trigger removes it.
+CREATE PROCEDURE vmproxy_cutover.forget_dropped() LANGUAGE sql AS $$
+    WITH entries AS (
+        DELETE FROM pg_publication_rel r WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = prrelid) RETURNING tableoid, r.oid
+    )
+    DELETE FROM pg_depend WHERE (classid, objid) IN (TABLE entries)
+$$;
+
 CREATE PROCEDURE vmproxy_cutover.publish(relation regclass) LANGUAGE plpgsql AS $$
 BEGIN
     EXECUTE format('LOCK ONLY %s IN SHARE UPDATE EXCLUSIVE MODE', relation);
@@ -35,9 +53,10 @@ BEGIN
         EXECUTE format('ALTER TABLE ONLY %s REPLICA IDENTITY FULL', relation);
     END IF;
     EXECUTE format('ALTER PUBLICATION vmproxy_cutover ADD TABLE ONLY %s', relation);
+    CALL vmproxy_cutover.hide(relation);
 END $$;
 
--- Undoes what hide.sql has done to a table's entry in the publication, or with null, to all. A hidden one cannot be removed.
+-- Undoes hide. A hidden entry cannot be removed.
 CREATE PROCEDURE vmproxy_cutover.reveal(relation regclass) LANGUAGE sql AS $$
     UPDATE pg_depend SET refclassid = 'pg_class'::regclass, refobjid = prrelid, deptype = 'a'
     FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid

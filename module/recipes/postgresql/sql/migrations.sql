@@ -73,6 +73,68 @@ BEGIN
         WHERE (classid, refclassid) = ('pg_class'::regclass, 'pg_class'::regclass) AND refobjid = ANY (tables));
 END $$;
 
+-- Carries the renaming of an index or constraint. carry_drop has removed the dropped ones from the known parts, so a table that
+-- has lost one name and gained another has had a rename. Renaming a key's index renames the key too.
+CREATE PROCEDURE vmproxy_cutover.carry_part_names(relations oid[]) LANGUAGE plpgsql AS $$
+DECLARE
+    renamed record;
+    with_index oid[] := '{}';
+BEGIN
+    FOR renamed IN
+        SELECT id::regclass, kind, min(part) FILTER (WHERE present.id IS NULL) AS old_part,
+            min(part) FILTER (WHERE k.id IS NULL) AS new_part, bool_or(is_inherited) AS is_inherited
+        FROM (
+            SELECT indrelid, 'index ' || quote_ident(relname), false FROM pg_index JOIN pg_class ON oid = indexrelid
+            WHERE indrelid = ANY (relations) AND (indisvalid OR relkind = 'I')
+            UNION ALL
+            SELECT conrelid, 'constraint ' || quote_ident(conname), contype = 'c' AND coninhcount > 0 FROM pg_constraint c
+            WHERE conrelid = ANY (relations) AND contype NOT IN ('n', 't')
+                AND NOT EXISTS (SELECT FROM pg_constraint p WHERE p.oid = c.conparentid AND p.confrelid <> c.confrelid)
+        ) present (id, part, is_inherited) FULL JOIN (
+            SELECT id, part FROM vmproxy_cutover.known WHERE id = ANY (relations) AND step IN (5000, 5001, 5004)
+        ) k USING (id, part), split_part(part, ' ', 1) kind
+        WHERE present.id IS NULL OR k.id IS NULL
+        GROUP BY 1, 2 HAVING count(present.id) = 1 AND count(k.id) = 1 ORDER BY kind DESC
+    LOOP
+        IF renamed.kind = 'index' THEN
+            INSERT INTO vmproxy_cutover.migrations
+            SELECT format('%s (%s)', renamed.id, renamed.old_part), format('ALTER INDEX %s.%s RENAME TO %s',
+                relnamespace::regnamespace, substr(renamed.old_part, 7), substr(renamed.new_part, 7))
+            FROM pg_class WHERE oid = renamed.id;
+            with_index := with_index || renamed.id::oid;
+        ELSIF NOT renamed.is_inherited AND renamed.id <> ALL (with_index) THEN
+            INSERT INTO vmproxy_cutover.migrations VALUES (format('%s (%s)', renamed.id, renamed.old_part),
+                format('ALTER TABLE %s RENAME %s TO %s', renamed.id, renamed.old_part, substr(renamed.new_part, 12)));
+        END IF;
+        UPDATE vmproxy_cutover.known SET part = renamed.new_part WHERE (id, part) = (renamed.id, renamed.old_part);
+    END LOOP;
+END $$;
+
+-- Sends the rows that a table got while it could not be replicated, as in a restore, which adds the keys last. The command that
+-- adds the key holds the table's lock meanwhile, so the size is limited.
+CREATE PROCEDURE vmproxy_cutover.send_rows(id regclass) LANGUAGE plpgsql
+SET datestyle = ISO SET intervalstyle = postgres SET extra_float_digits = 3 SET bytea_output = hex
+SET standard_conforming_strings = on SET max_parallel_workers_per_gather = 0 AS $$
+DECLARE
+    names text;
+    literals text;
+BEGIN
+    IF pg_table_size(id) > 128 << 20 THEN
+        RAISE 'its rows were not replicated, and exceed 128 MB';
+    ELSIF EXISTS (SELECT FROM vmproxy_cutover.foreign_code() WHERE coalesce(relation, id::oid) = id::oid) THEN
+        RAISE 'its rows were not replicated, and a superuser would run a role''s function for them';
+    END IF;
+    SELECT string_agg(quote_ident(attname), ', '), string_agg(format($f$format('%%L', t.%I)$f$, attname), $f$ || ',' || $f$)
+    INTO names, literals FROM pg_attribute WHERE attrelid = id AND attnum > 0 AND NOT attisdropped AND attgenerated = '';
+    -- Each statement has about a megabyte.
+    EXECUTE format($f$
+        INSERT INTO vmproxy_cutover.migrations SELECT $1, $2 || string_agg(entry, '),(') || ')'
+        FROM (SELECT entry, sum(octet_length(entry) + 100) OVER (ROWS UNBOUNDED PRECEDING) >> 20 AS portion
+            FROM (SELECT %s AS entry FROM ONLY %s t OFFSET 0) entries) portions
+        GROUP BY portion$f$, literals, id)
+    USING id::text, format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE VALUES (', id, names);
+END $$;
+
 -- Publishes a table that is new, or that has got a key.
 CREATE PROCEDURE vmproxy_cutover.start_publishing(id regclass, is_new boolean) LANGUAGE plpgsql AS $$
 BEGIN
@@ -89,12 +151,11 @@ BEGIN
             OR (SELECT is_added FROM vmproxy_cutover.known_names WHERE (classid, objid) = ('pg_class'::regclass, id)))
     THEN
         EXECUTE format('LOCK ONLY %s', id);
-        IF pg_relation_size(id) > 0 THEN
-            RAISE 'its rows were not replicated';
-        END IF;
         INSERT INTO vmproxy_cutover.migrations SELECT id, format('DELETE FROM ONLY %s', id) WHERE NOT is_new;
+        IF pg_relation_size(id) > 0 THEN
+            CALL vmproxy_cutover.send_rows(id);
+        END IF;
         CALL vmproxy_cutover.publish(id);
-        CALL vmproxy_cutover.hide(id);
     END IF;
 END $$;
 
@@ -109,6 +170,9 @@ BEGIN
     FOR altered IN SELECT oid FROM pg_class WHERE oid = ANY (relations) ORDER BY relkind = 'S' LOOP
         CALL vmproxy_cutover.carry_name('pg_class', altered);
     END LOOP;
+    IF tag IN ('ALTER INDEX', 'ALTER TABLE') THEN
+        CALL vmproxy_cutover.carry_part_names(relations);
+    END IF;
     FOR change IN
         SELECT id::regclass, part, step, statement, sum, parts.id IS NULL AS is_gone,
             parts.id IS NULL OR (definition IS NOT NULL AND k.id IS NOT NULL) AS is_altered
@@ -221,9 +285,6 @@ DECLARE
     dropped record;
     statement text;
 BEGIN
-    IF EXISTS (SELECT FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table' AND NOT is_temporary) THEN
-        CALL vmproxy_cutover.forget_dropped();
-    END IF;
     -- The older server would fill the column of later rows, by running its default as a superuser.
     FOR dropped IN SELECT * FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table column' AND NOT is_temporary LOOP
         CALL vmproxy_cutover.stop_follower(dropped.object_identity);

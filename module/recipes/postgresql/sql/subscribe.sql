@@ -33,6 +33,8 @@ WITH (slot_name = :'slot', create_slot = false, copy_data = false, enabled = fal
 \if :stops_on_error
 \else
     ALTER SUBSCRIPTION vmproxy_cutover SET PUBLICATION vmproxy_cutover WITH (refresh = false);
+    -- The event triggers ignore migrations, and so would leave the hidden entries of dropped tables.
+    \ir reveal.sql
     \ir apply-migrations.sql
 \endif
 ALTER SUBSCRIPTION vmproxy_cutover OWNER TO vmproxy_cutover_apply;

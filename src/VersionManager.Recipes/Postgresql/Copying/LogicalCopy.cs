@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
 
@@ -70,6 +71,9 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication, F
         var dump = new DatabaseDump(servers, database, snapshot);
         servers.Hook.Begin(meter.Fraction, $"Copying database {database.Name}");
         dump.Restore(meter);
+        if (!database.IsTemplate)
+            replication.PublishCopy(database);
+        new CatalogComparison(servers, database, database.Staged()).CompleteCopy();
         servers.Hook.Begin(meter.Fraction, $"Comparing database {database.Name}");
         dump.Compare(database.Staged());
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
@@ -88,13 +89,21 @@ internal sealed class Replication(ServerPair servers)
 
     /// <summary>Installs the recipe's schema in a database of the source, and publishes its tables.</summary>
     public void Publish(Database database, CopyMethod method) =>
-        servers
-            .Source.Psql(database.Name)
-            .Set("blocks_ddl", servers.Options.BlocksDdl)
-            .Set("avoided", CopyDecision.Literal(new CopyDecision(Facts, method).Avoided()))
+        WithSchemaOptions(servers.Source.Psql(database.Name), method)
             .Set("rebuild", servers.Cutover.IsRebuild ? servers.Cutover.Id : "")
             .Scripts("publish")
             .Run();
+
+    /// <summary>Gives a restored database the same schema and publication. The source hides them from every dump.</summary>
+    public void PublishCopy(Database database)
+    {
+        // Without the extension plpgsql, nothing is hidden.
+        const string Clear = "DROP SCHEMA IF EXISTS vmproxy_cutover CASCADE; DROP PUBLICATION IF EXISTS vmproxy_cutover;";
+        string tables = servers.Source.Psql(database.Name).Scripts("export-publication").Run();
+        WithSchemaOptions(servers.Target.Loader(database.Staged()), CopyMethod.Logical)
+            .With("--file=-")
+            .Run($"SET synchronous_commit = off;\nBEGIN; {Clear}\n{PsqlSession.Include("install")}COMMIT;\n{tables}");
+    }
 
     /// <summary>Asks the publications, because sizes and options may have changed since they were created.</summary>
     /// <exception cref="HookException">A known bug would lose changes on the way back.</exception>
@@ -166,6 +175,10 @@ internal sealed class Replication(ServerPair servers)
         source.Execute("INSERT INTO vmproxy_cutover.markers VALUES ($1)", marker);
         return marker;
     }
+
+    private Tool WithSchemaOptions(Tool psql, CopyMethod method) =>
+        psql.Set("blocks_ddl", servers.Options.BlocksDdl)
+            .Set("avoided", CopyDecision.Literal(new CopyDecision(Facts, method).Avoided()));
 
     private bool HasArrived(Session source, Session target, long marker, string timeout)
     {

@@ -78,12 +78,9 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
         loader.Write($"{Asynchronous}{Definitions("--section=post-data")}BEGIN;\n");
         Pipe(SnapshotPsql.Set("views", "relispopulated").Scripts("export-views", "export-foreign-keys"), loader, meter);
         // Creating an extension can change the settings, as postgis_topology changes the search path.
-        loader.Write(
-            SourcePsql.Set("copy", database.Staged()).Scripts("export-extension-publication", "export-database-settings").Run()
-        );
+        loader.Write(SourcePsql.Set("copy", database.Staged()).Scripts("export-database-settings").Run());
         loader.Write("COMMIT;\n", isLast: true);
         loader.Wait();
-        new CatalogComparison(servers, database, database.Staged()).CompleteCopy();
     }
 
     /// <summary>Compares the tables that are not streamed. The verifier sees those only in the pause of a switch.</summary>
