@@ -120,7 +120,7 @@ internal sealed class InstanceManager(Options options)
             Attempt(new Patroni(options).CancelStuckCommit);
             // For a standby that has been promoted, and after a hook that was killed.
             Attempt(new CronJobs(options).FollowFence);
-            Attempt(() => ReverseReplication.LimitWal(options));
+            Attempt(() => FollowerLimits.Enforce(options));
             Attempt(tablespaces.PruneRemovedPredecessor);
             Attempt(() => BackupStanza.ReleaseRejectedWal(options));
         }

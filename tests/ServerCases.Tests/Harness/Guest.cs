@@ -168,7 +168,12 @@ public sealed class Guest : IAsyncDisposable
         new("/bin/bash", ["-c", "exec \"$@\" 2>&1", "bash", .. command]);
 
     // In a PID namespace, -1 means all of its processes except the first and the caller.
-    private void Signal(string signal) => Tool.Run("nsenter", "--target", _initId, "--pid", "kill", signal, "--", "-1");
+    private void Signal(string signal)
+    {
+        Tool.Run("nsenter", "--target", _initId, "--pid", "kill", signal, "--", "-1");
+        // Each command's nsenter suspends itself with its child, and resumes that child when it is resumed.
+        Tool.Run("pkill", signal, "--parent", $"{Environment.ProcessId}", "--full", $"^nsenter --target {_initId} ");
+    }
 
     private Dictionary<string, string> Variables(string home)
     {

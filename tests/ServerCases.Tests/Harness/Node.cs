@@ -20,6 +20,13 @@ public sealed class Node(string address) : IDisposable
         Tool.Run("mount", "-o", $"remount,size={kilobytes}k", Folder);
     }
 
+    /// <summary>Changes the disk's size, so that this share of it is free.</summary>
+    public void LeaveFreeShare(double share)
+    {
+        var disk = new DriveInfo(Folder);
+        LeaveFree((int)(((disk.TotalSize - disk.AvailableFreeSpace) >> 20) * share / (1 - share)));
+    }
+
     /// <summary>Where a version's state folder is on this machine.</summary>
     public string StateFolder(string version, int index = 0) => $"{Folder}/versions/{version}/state/{index}";
 

@@ -31,6 +31,13 @@ public static class Cutovers
         await CleanUpAsync(cutover, "committed");
     }
 
+    /// <summary>Restarts the active version. It fails where the daemon would kill a server that has not stopped.</summary>
+    public static async Task RestartWithinStopTimeoutAsync(this Application application)
+    {
+        await application.Active.StopAsync().WaitAsync(TimeSpan.FromSeconds(10));
+        await application.StartAsync(application.Active);
+    }
+
     /// <summary>Starts the hook of Sync-AppVersion -Data at 1 MB/s.</summary>
     public static RunningCommand StartRebuild(this Guest active, string members = "") =>
         active.Start(

@@ -1,6 +1,9 @@
 namespace VersionManager.ServerCases.Postgresql;
 
-/// <summary>After an ordinary week, a quick rollback gives what a server that was never switched has.</summary>
+/// <summary>
+/// In an ordinary week, clients get no error that they would not get from a server that was never switched, and the follow hook
+/// agrees with a rollback's check. Afterwards, a quick rollback gives what that server has.
+/// </summary>
 public sealed class PostgresqlWeekTests : IAsyncDisposable
 {
     private const int SeedsPerServer = 20;
@@ -20,16 +23,22 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
     {
         WeekScripts[] weeks = [.. Enumerable.Range(firstSeed, count).Select(seed => new WeekScripts(seed))];
         var random = new Random(firstSeed);
-        (int rotation, int restore) = (random.Next(WeekScripts.Steps - 1), random.Next(WeekScripts.Steps - 1));
+        Func<Func<Task>, Task>[] incidents =
+        [
+            Before(RotateSuperusersPasswordAsync),
+            Before(RestoreViewAndRebuildAsync),
+            WithFrozenFollowerAsync,
+            WithBusyFollowerAsync,
+            WithFullDiskAsync,
+            WithLargeObjectsAsync,
+            Before(CrashBackendAsync),
+        ];
+        random.Shuffle(incidents);
         await UpgradeAsync(weeks, firstSeed / SeedsPerServer % 2 == 0 ? "logical" : "physical");
 
-        for (int step = 0; step < WeekScripts.Steps - 1; step++)
+        foreach (Func<Func<Task>, Task> incident in incidents)
         {
-            if (step == rotation)
-                await RotateSuperusersPasswordAsync();
-            if (step == restore)
-                await RestoreViewAndRebuildAsync();
-            await RunOnBothAsync(string.Concat(weeks.Select(week => week.Next())));
+            await incident(() => RunOnBothAsync(string.Concat(weeks.Select(week => week.Next()))));
             await AssertFollowsAsync();
         }
         // No follow hook sees the last step. Half of the applications take it during the rollback.
@@ -82,6 +91,13 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
         await _control.DisposeAsync();
     }
 
+    private static Func<Func<Task>, Task> Before(Func<Task> incident) =>
+        async day =>
+        {
+            await incident();
+            await day();
+        };
+
     // The order of a table's rows is not defined.
     private static List<string> SortRows(IEnumerable<string> dump)
     {
@@ -110,7 +126,7 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
         await RunOnBothAsync(
             $"""
             CREATE SCHEMA partman; CREATE EXTENSION pg_partman SCHEMA partman;
-            CREATE TABLE heartbeats (n int PRIMARY KEY);
+            CREATE TABLE heartbeats (n int PRIMARY KEY); CREATE UNLOGGED TABLE cache AS SELECT 'kept' AS entry;
             CREATE SCHEMA imported; CREATE TYPE imported.size AS ENUM ('S', 'M');
             CREATE TABLE imported.items (id serial PRIMARY KEY, size imported.size) PARTITION BY RANGE (id);
             CREATE TABLE imported.rest PARTITION OF imported.items DEFAULT; CREATE INDEX ON imported.items (size);
@@ -127,8 +143,86 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
         }
     }
 
-    private async Task RunOnBothAsync(string script) =>
+    // A client that queued behind a lock of the recipe would fail.
+    private async Task RunOnBothAsync(string script)
+    {
+        script = $"SET lock_timeout = '5s'; {script.Replace("RESET ALL;", "RESET ALL; SET lock_timeout = '5s';")}";
         await Task.WhenAll(_switched.Active.SqlAsync(script), _control.Active.SqlAsync(script));
+    }
+
+    private async Task WithFrozenFollowerAsync(Func<Task> day)
+    {
+        using (Older.Freeze())
+        {
+            await day();
+            await RestartAsync();
+            Assert.False(await AssertAgreesWithCheckAsync(Readiness.Of(await _switched.FollowAsync())));
+        }
+    }
+
+    private async Task WithBusyFollowerAsync(Func<Task> day)
+    {
+        await using RunningCommand holder = await Older.BlockReplicationAsync("heartbeats");
+        await RunOnBothAsync($"INSERT INTO heartbeats VALUES ({++_heartbeat})");
+        await day();
+        Assert.False(await AssertAgreesWithCheckAsync(Readiness.Of(await _switched.FollowAsync())));
+        await RestartAsync();
+        await holder.FinishAsync("ROLLBACK;");
+    }
+
+    private async Task WithFullDiskAsync(Func<Task> day)
+    {
+        Node node = _switched.Active.Node;
+        node.LeaveFreeShare(0.15);
+        await day();
+        Readiness report = Readiness.Of(await _switched.FollowAsync());
+        Assert.True(report is { NeedsRebuild: true, Warning: not null }, $"{report}");
+        node.LeaveFree(2000);
+        await AssertAgreesWithCheckAsync(report);
+        await RebuildUnderDumpsAsync();
+    }
+
+    private async Task WithLargeObjectsAsync(Func<Task> day)
+    {
+        await RunOnBothAsync("SELECT lo_from_bytea(1001, repeat('x', 20 << 20)::bytea), lo_from_bytea(1002, 'small')");
+        await day();
+        Readiness report = await _switched.FollowUntilAsync(each => each.Ready || each.Warning is not null);
+        Assert.False(await AssertAgreesWithCheckAsync(report));
+        await RunOnBothAsync("SELECT lo_unlink(1001)");
+    }
+
+    // A crash empties unlogged tables.
+    private async Task CrashBackendAsync()
+    {
+        await _switched.Active.CrashBackendAsync(() => _switched.FollowAsync());
+        await _switched.Active.SqlAsync("INSERT INTO cache VALUES ('kept')");
+    }
+
+    private async Task RestartAsync()
+    {
+        await _switched.RestartWithinStopTimeoutAsync();
+        Assert.Equal(["kept"], await _switched.Active.SqlAsync("TABLE cache"));
+    }
+
+    private async Task RebuildUnderDumpsAsync()
+    {
+        Task<Output> rebuild = _switched.FollowAsync(rebuilds: true);
+        do Assert.DoesNotContain(await _switched.Active.DumpAsync("pg_dump"), line => line.Contains("vmproxy"));
+        while (await Task.WhenAny(rebuild, Task.Delay(TimeSpan.FromSeconds(2))) != rebuild);
+        (await rebuild).Require("rebuild");
+    }
+
+    // Returns whether the rollback would be quick.
+    private async Task<bool> AssertAgreesWithCheckAsync(Readiness report)
+    {
+        Output check = await _switched.CheckAsync("1.0");
+        bool isQuick =
+            check.ExitCode == 0
+            && check.Text.Contains("Completes the reverse replication")
+            && !check.Text.Contains("[FollowerStalls]");
+        Assert.True(report.Ready == isQuick, $"{report}\n{check.Text}");
+        return isQuick;
+    }
 
     private async Task RotateSuperusersPasswordAsync()
     {
@@ -145,13 +239,15 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
         Readiness report = Readiness.Of(await _switched.FollowAsync());
         Assert.True(report is { Ready: false, NeedsRebuild: true, LagBytes: null }, $"{report}");
         Assert.Contains("DROP VIEW reported.sizes", report.Message);
-        (await _switched.FollowAsync(rebuilds: true)).Require("rebuild");
+        await AssertAgreesWithCheckAsync(report);
+        await RebuildUnderDumpsAsync();
     }
 
-    private async Task AwaitReadyAsync()
+    private async Task<Readiness> AwaitReadyAsync()
     {
         Readiness report = await _switched.FollowUntilAsync(each => each.Ready || each.Stalled || each.NeedsRebuild);
         Assert.True(report.Ready, report.Message);
+        return report;
     }
 
     // The last report said "ready", so writes must arrive without a further hook. After the next one, everything must be there.
@@ -165,7 +261,7 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
         finally
         {
             // The report explains a missing row.
-            await AwaitReadyAsync();
+            await AssertAgreesWithCheckAsync(await AwaitReadyAsync());
         }
         // A rebuild gives tables without a key this identity until the rollback.
         await AssertSameDumpAsync(

@@ -85,6 +85,29 @@ public static class Psql
         );
     }
 
+    /// <summary>Locks a table of an inactive version until the result gets ROLLBACK, so that its worker waits.</summary>
+    public static async Task<RunningCommand> BlockReplicationAsync(this Guest older, string table, string mode = "SHARE")
+    {
+        RunningCommand holder = older.StartSql($"BEGIN READ WRITE; LOCK {table} IN {mode} MODE; SELECT 'locked';");
+        await holder.WaitForOutputAsync("locked");
+        return holder;
+    }
+
+    /// <summary>Kills a backend that has an open write, and returns when the server has recovered.</summary>
+    /// <param name="guest">The server's guest.</param>
+    /// <param name="beforeKill">Runs while the write is open.</param>
+    public static async Task CrashBackendAsync(this Guest guest, Func<Task> beforeKill)
+    {
+        await using RunningCommand victim = guest.StartSql(
+            "BEGIN; SELECT lo_from_bytea(0, 'lost') > 0; SELECT 'backend ' || pg_backend_pid();"
+        );
+        await victim.WaitForOutputAsync("backend ");
+        await beforeKill();
+        string backend = victim.Text.Split("backend ")[1].Trim();
+        await guest.RunAsync(["kill", "-KILL", backend]);
+        await guest.WaitForRowAsync($"SELECT 1 WHERE NOT EXISTS (SELECT FROM pg_stat_activity WHERE pid = {backend})");
+    }
+
     /// <summary>Runs the server's own pg_dump or pg_dumpall, and omits the lines that differ in every dump.</summary>
     public static async Task<string[]> DumpAsync(this Guest guest, string program, params string[] arguments)
     {

@@ -61,6 +61,12 @@ internal sealed class WeekScripts
         string migration = Pick(
             $"ALTER TABLE {table} ADD {name} int NOT NULL DEFAULT {_step}; CREATE INDEX ON {table} ({name});",
             $"ALTER TABLE {table} ADD CONSTRAINT {name} CHECK (id > -{_step}); COMMENT ON TABLE {table} IS '{name}';",
+            $"CREATE INDEX {name}_new ON {table} (id, state); ALTER INDEX {name}_new RENAME TO {name};",
+            $"""
+            CREATE TABLE {name} (id int, price numeric, body json);
+            INSERT INTO {name} SELECT n, n / 3.0, to_json(n) FROM generate_series(1, 50) n;
+            ALTER TABLE {name} ADD PRIMARY KEY (id); DELETE FROM {name} WHERE id = {_step};
+            """,
             $"CREATE TYPE {name} AS ENUM ('b', 'a'); ALTER TABLE {table} ADD {name} {name} DEFAULT 'a';",
             $"""
             CREATE TABLE {name} (id int GENERATED ALWAYS AS IDENTITY, state state) PARTITION BY LIST (state);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Rules;
@@ -126,7 +127,8 @@ public sealed class PostgresqlReplicationTests
     {
         FollowState state = new("id", [], new([], [])) { IsSubscribed = began, Ended = ended };
         ApplyFailure? failure = stall is null ? null : new(Enum.Parse<StallKind>(stall), "waits");
-        (bool isUsable, Finding? warning) = MethodDecision.Rollback("1.0", state, overfull, failure);
+        Finding? tooMuch = overfull is null ? null : MethodDecision.Overfull(overfull, 20 << 20, 0, 16);
+        (bool isUsable, Finding? warning) = MethodDecision.Rollback("1.0", state, tooMuch, failure);
         Assert.Equal((usable, id), (isUsable, warning?.Id));
     }
 
@@ -136,9 +138,42 @@ public sealed class PostgresqlReplicationTests
         Expect("", MethodDecision.Upgrade("physical", null));
         Expect("PhysicalCopyImpossible", MethodDecision.Upgrade("physical", "PGDATA is a link"));
         Expect("SlowerCopy", MethodDecision.Upgrade("auto", "PGDATA is a link"));
-        Expect("ReverseReplicationUnsafe", MethodDecision.WayBack("1.0", null, "a bug"));
-        Says("because it is off", MethodDecision.WayBack("1.0", "it is off", "a bug"));
-        Says("1.0 will follow", MethodDecision.WayBack("1.0", null, null));
+        var roomy = new FollowerSpace(400 << 20, 480 << 20);
+        Expect("ReverseReplicationUnsafe", MethodDecision.WayBack("1.0", null, "a bug", roomy));
+        Says("because it is off", MethodDecision.WayBack("1.0", "it is off", "a bug", roomy));
+        Says("1.0 will follow", MethodDecision.WayBack("1.0", null, null, roomy));
+        Expect("NoSpaceToFollow", MethodDecision.WayBack("1.0", null, null, roomy with { Free = 80 << 20 }));
+    }
+
+    [Theory]
+    [InlineData(10, 6, null)]
+    [InlineData(10, 7, "ManyLargeObjects")]
+    [InlineData(0, 17, "LargeRefreshedViews")]
+    public void Overfull_LargeObjectsAndViews_ShareTheLimit(long objects, long views, string? id) =>
+        Assert.Equal(id, MethodDecision.Overfull("shop", objects << 20, views << 20, 16)?.Id);
+
+    [Fact]
+    public void QuickRollbackObstacle_PlanOfTheCheck_DecidesReadiness()
+    {
+        Finding stalls = MethodDecision.FollowerStalls.Of("1.0", "waits");
+        Assert.Null(MethodDecision.QuickRollbackObstacle(new(CopyMethod.Followed, [stalls])));
+        Assert.Contains(
+            "would be refused: prepared transaction",
+            MethodDecision.QuickRollbackObstacle(new(CopyMethod.Followed, [ServerDecision.PreparedTransaction.Of("x")]))
+        );
+        Assert.Contains(
+            "large objects written in database shop",
+            MethodDecision.QuickRollbackObstacle(new(CopyMethod.Logical, [MethodDecision.ManyLargeObjects.Of("shop")]))
+        );
+    }
+
+    [Theory]
+    [InlineData(100, 400, null)]
+    [InlineData(151, 400, "it retained 151 MB")]
+    [InlineData(140, 130, "it retained 140 MB")]
+    [InlineData(0, 90, "the active version's disk had only 90 MB")]
+    public void FollowerLimits_WalOrDisk_EndReplication(long retained, long free, string? reason) =>
+        Assert.Equal(reason, FollowerLimits.Decide(retained << 20, 150 << 20, new(free << 20, 480 << 20))?[..(reason?.Length ?? 0)]);
     }
 
     private static JsonNode Json(string text) => JsonNode.Parse(text.Replace('\'', '"'))!;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
@@ -10,6 +11,8 @@ namespace VersionManager.Recipes.Postgresql.Copying;
 /// command first locks the database. This holds the weakest lock on it, so that DROP DATABASE waits until the sender is gone. The
 /// sender cannot reconnect before the command has ended, and if that fails, replication goes on.
 /// </summary>
+/// <remarks><see cref="FollowerLimits"/> and <see cref="SenderStop"/> poll through its session, the only one that stays open.
+/// </remarks>
 internal sealed class DatabaseGuard(Options options)
 {
     // RENAME and TEMPLATE wait for five seconds.
@@ -23,6 +26,7 @@ internal sealed class DatabaseGuard(Options options)
         """;
 
     private readonly HashSet<long> _held = [];
+    private readonly SenderStop _senders = new();
     private Server? _server;
     private Session? _session;
     private long _home;
@@ -35,7 +39,12 @@ internal sealed class DatabaseGuard(Options options)
         {
             try
             {
-                if (ReverseReplication.HasSlots(options) && File.Exists(FollowState.File(options)))
+                if (Lifecycle.IsStopping(options.Data))
+                {
+                    Replace(null);
+                    _senders.Signal();
+                }
+                else if (ReverseReplication.HasSlots(options) && File.Exists(FollowState.File(options)))
                     Watch();
                 else
                     Replace(null);
@@ -62,6 +71,8 @@ internal sealed class DatabaseGuard(Options options)
             Replace(null);
         if (_session is null)
             Open([]);
+        _senders.Record(_session!);
+        FollowerLimits.Enforce(options, _session!);
         List<long> wanted = Wanted(_session!);
         foreach (long database in wanted)
             Vacate(database);

@@ -1,3 +1,5 @@
+using VersionManager.Recipes.Cutovers;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
@@ -16,6 +18,14 @@ internal static class MethodDecision
     public static readonly Rule ManyLargeObjects = Rule.Warning(
         "The rollback copies everything, because the large objects written in database {name} exceed POSTGRES_PAUSE_COPY_MB."
     );
+    public static readonly Rule LargeRefreshedViews = Rule.Warning(
+        "The rollback copies everything, because the materialized views refreshed in database {name} exceed "
+            + "POSTGRES_PAUSE_COPY_MB."
+    );
+    public static readonly Rule NoSpaceToFollow = Rule.Warning(
+        "A rollback will copy everything, because the copy leaves about {free} free, and following needs {reserve}.",
+        "Add disk space first."
+    );
     public static readonly Rule FollowerRejectsChange = Rule.Warning(
         "The rollback copies everything, because version {version} {reason}."
     );
@@ -24,21 +34,49 @@ internal static class MethodDecision
     public static Finding[] Upgrade(string method, string? obstacle) =>
         (method == "physical" ? PhysicalCopyImpossible : SlowerCopy).When(obstacle is not null, obstacle);
 
-    public static Finding WayBack(string older, string? obstacle, string? bug) =>
-        obstacle is not null ? Finding.Fact(PlanTopic.Rollback, $"a rollback will copy everything, because {obstacle}")
-        : bug is not null ? ReverseReplicationUnsafe.Of(bug)
-        : Finding.Fact(PlanTopic.Rollback, $"version {older} will follow by reverse replication, so a rollback is quick");
+    /// <summary>What an upgrade's plan says of its rollback. The space is that of the target once it has the copy.</summary>
+    public static Finding WayBack(string older, string? obstacle, string? bug, FollowerSpace space)
+    {
+        if (obstacle is not null)
+            return Finding.Fact(PlanTopic.Rollback, $"a rollback will copy everything, because {obstacle}");
+        if (bug is not null)
+            return ReverseReplicationUnsafe.Of(bug);
+        return space.IsExhausted
+            ? NoSpaceToFollow.Of(CopyMeter.Size(Math.Max(0, space.Free)), CopyMeter.Size(space.Reserve))
+            : Finding.Fact(PlanTopic.Rollback, $"version {older} will follow by reverse replication, so a rollback is quick");
+    }
 
-    /// <summary>Whether a rollback can use the follower. An overfull database has too many changed large objects.</summary>
+    /// <summary>Says that a database has written more than a pause may copy; null if it has not.</summary>
+    public static Finding? Overfull(string database, long largeObjectBytes, long viewBytes, int limitMegabytes)
+    {
+        if ((largeObjectBytes + viewBytes) >> 20 <= limitMegabytes)
+            return null;
+        return (largeObjectBytes >= viewBytes ? ManyLargeObjects : LargeRefreshedViews).Of(database);
+    }
+
+    /// <summary>Why the rollback that a check has planned is not quick, as a sentence; null if it is.</summary>
+    public static string? QuickRollbackObstacle(Decision planned)
+    {
+        if (planned.Findings.Texts(Severity.Refusal) is [_, ..] refusals)
+            return $"A rollback would be refused: {string.Join("; ", refusals)}.";
+        if (planned.Method == CopyMethod.Followed)
+            return null;
+        string?[] overfull = [ManyLargeObjects.Id, LargeRefreshedViews.Id];
+        return planned.Findings.FirstOrDefault(found => overfull.Contains(found.Id)) is { } cause
+            ? $"{cause with { Message = $"{cause.Message} Raise it together with -MaxPause, or run Sync-AppVersion -Data." }}"
+            : "A rollback would copy everything.";
+    }
+
+    /// <summary>Whether a rollback can use the follower.</summary>
     public static (bool IsUsable, Finding? Warning) Rollback(
         string older,
         FollowState state,
-        string? overfull,
+        Finding? overfull,
         ApplyFailure? failure
     ) =>
         state is not { Ended: null, IsSubscribed: true }
             ? (false, ReverseReplicationEnded.Of(state.Ended ?? "it has not started"))
-        : overfull is not null ? (false, ManyLargeObjects.Of(overfull))
+        : overfull is not null ? (false, overfull)
         : failure is { Kind: >= StallKind.Rejected } ? (false, FollowerRejectsChange.Of(older, failure.Reason))
         : (true, failure is null ? null : FollowerStalls.Of(older, failure.Reason));
 }

@@ -52,7 +52,8 @@ internal sealed class RebuildWatch(Options options, FollowState state)
         try
         {
             using Session source = _servers.Source.Open();
-            _reason ??= FindBlockedClient(source) ?? FindLostSlot(source) ?? (inspects ? FindChange(source) : null);
+            _reason ??=
+                FindFullDisk() ?? FindBlockedClient(source) ?? FindLostSlot(source) ?? (inspects ? FindChange(source) : null);
             if (_reason is null)
                 return;
             source.Execute(Stop);
@@ -64,6 +65,9 @@ internal sealed class RebuildWatch(Options options, FollowState state)
             options.Hook.Print(error.Message);
         }
     }
+
+    private string? FindFullDisk() =>
+        FollowerLimits.Space(options).EndReason is string reason ? $"It gave way, because {reason}." : null;
 
     private string? FindLostSlot(Session source)
     {

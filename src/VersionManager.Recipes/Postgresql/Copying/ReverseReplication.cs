@@ -31,34 +31,6 @@ internal sealed class ReverseReplication(ServerPair servers)
         && Directory.Exists(slots)
         && Directory.GetDirectories(slots, "vmproxy_cutover_*_back_*").Length > 0;
 
-    /// <summary>Drops the slots if they retain too much WAL, or more than the disk has left.</summary>
-    public static void LimitWal(Options options)
-    {
-        // The slots exist before the state file does, and may outlast it.
-        const string AnyCutover = "^vmproxy_cutover_[0-9a-f]+_back_";
-        if (!HasSlots(options))
-            return;
-        Server newer = ServerPair.ConnectToOwn(options);
-        // A demoted primary keeps its slots, and nothing advances them.
-        if (newer.IsStandby)
-        {
-            if (!Patroni.MayPromote(newer))
-                Teardown.DropSlots(newer, AnyCutover);
-            return;
-        }
-        long retained = newer.Value<long>(
-            "SELECT coalesce(max(pg_current_wal_lsn() - restart_lsn), 0)::bigint FROM pg_replication_slots WHERE slot_name ~ $1",
-            AnyCutover
-        );
-        if (retained <= Math.Min(options.RollbackWalBytes, Files.FreeBytes(options.Data)))
-            return;
-        // Before the file is written, which a full disk would prevent.
-        Teardown.DropSlots(newer, AnyCutover);
-        string reason = $"it retained {CopyMeter.Size(retained)} of WAL, more than POSTGRES_ROLLBACK_WAL_MB or the free space";
-        if (FollowState.Load(FollowState.File(options)) is { Ended: null } state)
-            (state with { Ended = reason }).Save(FollowState.File(options));
-    }
-
     /// <summary>
     /// The older server is ahead of restored data, so it must not resume. Nothing else would drop the backup's slots, which may
     /// be of an earlier cutover. The server must be stopped.
@@ -156,8 +128,12 @@ internal sealed class ReverseReplication(ServerPair servers)
                 """,
                 state.SlotPrefix()
             );
+            // The instance manager may have dropped them just now.
             if (slots < state.Streamed.Count)
-                return state with { Ended = "its slots were dropped, by another copy or by max_slot_wal_keep_size" };
+                return state with
+                {
+                    Ended = State?.Ended ?? "its slots were dropped, by another copy or by max_slot_wal_keep_size",
+                };
             Replication.AssertUnchanged(Newer, state.Streamed);
             return state with { Baseline = baseline };
         }
@@ -216,7 +192,7 @@ internal sealed class ReverseReplication(ServerPair servers)
             return null;
         FollowState state = InspectOlder(Inspect(saved));
         bool follows = state is { Ended: null, IsSubscribed: true };
-        string? overfull = follows ? state.Streamed.Find(HasManyChangedLargeObjects)?.Name : null;
+        Finding? overfull = follows ? state.Streamed.Select(FindOverfull).FirstOrDefault(found => found is not null) : null;
         ApplyFailure? failure = follows && overfull is null ? FindFailure(state) : null;
         (bool isUsable, warning) = MethodDecision.Rollback(Older.Version, state, overfull, failure);
         return isUsable ? state : null;
@@ -265,17 +241,26 @@ internal sealed class ReverseReplication(ServerPair servers)
         Files.Sync(servers.Options.State);
     }
 
-    // They are not replicated, so the pause would copy every one that has been written since the upgrade.
-    private bool HasManyChangedLargeObjects(Database database)
+    // The pause would copy every large object and materialized view that has been written since the upgrade.
+    private Finding? FindOverfull(Database database)
     {
         using Session session = Newer.Open(database.Name);
-        long bytes = session.Value<long>(
+        // Unlike pg_table_size, the sizes of the files wait for no refresh.
+        (long objects, long views) = session.Query(
             """
-            SELECT coalesce(sum(octet_length(data)), 0) FROM pg_largeobject WHERE loid IN (
-                SELECT loid FROM pg_largeobject WHERE age(xmin) <= (SELECT age(oldest_transaction) FROM vmproxy_cutover.baseline))
-            """
-        );
-        return bytes >> 20 > servers.Options.PauseCopyMegabytes;
+            SELECT (
+                SELECT coalesce(sum(octet_length(data)), 0) FROM pg_largeobject WHERE loid IN (
+                    SELECT loid FROM pg_largeobject
+                    WHERE age(xmin) <= (SELECT age(oldest_transaction) FROM vmproxy_cutover.baseline))
+            ), (
+                SELECT coalesce(sum(greatest(f.relpages * 8192::bigint, (pg_stat_file(pg_relation_filepath(f.oid), true)).size)), 0)
+                FROM pg_class v JOIN pg_class f ON f.oid IN (v.oid, v.reltoastrelid)
+                WHERE v.oid IN (SELECT to_regclass(object) FROM vmproxy_cutover.ddl_log WHERE command ~ '^REFRESH')
+            )::bigint
+            """,
+            row => (row.GetInt64(0), row.GetInt64(1))
+        )[0];
+        return MethodDecision.Overfull(database.Name, objects, views, servers.Options.PauseCopyMegabytes);
     }
 
     private static bool CanFollow(Server server) => server.HasLabel(Configuration.FollowerLabel);

@@ -62,8 +62,13 @@ internal static class Lifecycle
     }
 
     /// <summary>Whether a server accepts connections, according to its lock file.</summary>
-    public static bool IsReady(string data) =>
-        Files.ReadOrEmpty(Path.Join(data, "postmaster.pid")).Split('\n').ElementAtOrDefault(7)?.Trim() == "ready";
+    public static bool IsReady(string data) => Status(data) == "ready";
+
+    /// <summary>Whether a server has begun to shut down, according to its lock file.</summary>
+    public static bool IsStopping(string data) => Status(data) == "stopping";
+
+    private static string? Status(string data) =>
+        Files.ReadOrEmpty(Path.Join(data, "postmaster.pid")).Split('\n').ElementAtOrDefault(7)?.Trim();
 
     // Patroni starts a leader as a standby of nothing, where clients' writes would fail.
     private static void AssertRole(Options options)

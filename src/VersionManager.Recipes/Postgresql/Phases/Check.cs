@@ -49,6 +49,14 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         return new(method, [.. ServerFirst(_findings).OrderBy(each => each.Id == SettingsDecision.DefaultsDiffer.Id)]);
     }
 
+    /// <summary>The method and all findings, without a trial and without failing for a refusal.</summary>
+    public Decision Preview()
+    {
+        servers.Options.Validate();
+        CopyMethod method = Examine();
+        return new(method, [.. ServerFirst(_findings)]);
+    }
+
     /// <summary>Only the first warnings are shown, and those of many databases must not displace the server's.</summary>
     public static IEnumerable<Finding> ServerFirst(IEnumerable<Finding> findings) =>
         findings.OrderBy(each => each.Message.StartsWith("in database ", StringComparison.Ordinal));
@@ -135,24 +143,28 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         CopyMethod method = ChooseMethod();
         var decision = new CopyDecision(_replication.Facts, method);
         _findings.AddRange(decision.Findings());
+        SourceFacts sourceFacts = Read(source, "check-server", CatalogJson.Default.SourceFacts);
+        FollowerSpace space = FollowerLimits.Space(servers.Options);
+        long discarded = Teardown.DiscardedBytes(target);
         bool willFollow = false;
         if (_cutover.IsForward && !_cutover.IsShadow)
         {
             (string? obstacle, string? bug) = (new ReverseReplication(servers).Obstacle(), decision.ReverseObstacle());
-            _findings.Add(MethodDecision.WayBack(_cutover.From, obstacle, bug));
+            FollowerSpace afterCopy = space with { Free = space.Free + (_finished is null ? discarded - sourceFacts.Bytes : 0) };
+            _findings.Add(MethodDecision.WayBack(_cutover.From, obstacle, bug, afterCopy));
             willFollow = (obstacle ?? bug) is null;
         }
         Tablespaces? tablespaces = _finished is null ? new(servers, method) : null;
         var facts = new PrimaryFacts(
             servers.Request,
-            Read(source, "check-server", CatalogJson.Default.SourceFacts),
+            sourceFacts,
             Read(target, "describe-target", CatalogJson.Default.TargetFacts),
             method
         )
         {
             IsFinished = _finished is not null,
             SourceWillFollow = willFollow,
-            FreeBytes = servers.FreeBytes(target) + Teardown.DiscardedBytes(target),
+            FreeBytes = Math.Max(0, servers.FreeBytes(target) + discarded - (_cutover.IsRebuild ? space.Reserve : 0)),
             BytesElsewhere = tablespaces?.BytesElsewhere ?? 0,
             PauseCopyBytes = _replication.Facts.PauseCopyBytes,
             UnreachableDatabases = [.. source.UnreachableDatabases().Select(database => database.Name)],

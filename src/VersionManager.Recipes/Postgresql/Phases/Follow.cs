@@ -14,9 +14,11 @@ internal sealed class Follow(ServerPair servers)
 {
     private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan SubscribeLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(5);
     private readonly ReverseReplication _reverse = new(servers);
     private readonly Hook _hook = servers.Hook;
     private string? _loginError;
+    private volatile bool _hasLoggedIn;
 
     private Server Older => servers.Cutover.RunsInTarget ? servers.Source : servers.Target;
 
@@ -24,7 +26,14 @@ internal sealed class Follow(ServerPair servers)
     {
         try
         {
-            MaintainAndReport();
+            _hook.FollowWarning = FollowerLimits
+                .Space(servers.Options)
+                .Warning(_hook.Require("VM_APPLICATION"), servers.Cutover.To);
+            Task work = Task.Factory.StartNew(MaintainAndReport, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            if (AwaitUnlessOlderHangs(work))
+                work.GetAwaiter().GetResult();
+            else
+                _hook.Readiness(false, $"Version {servers.Cutover.To} does not respond.");
         }
         // The removal of an ended replication can fail or wait for a server, and operators must learn of the end meanwhile.
         catch (HookException error) when (_hook["VM_PHASE"] == "follow" && _reverse.State is { Ended: not null } ended)
@@ -34,10 +43,33 @@ internal sealed class Follow(ServerPair servers)
         }
     }
 
+    // A statement in a frozen server never returns, and the last report would stand until the daemon kills the hook.
+    private bool AwaitUnlessOlderHangs(Task work)
+    {
+        while (Task.WaitAny([work], ProbeInterval) < 0)
+        {
+            try
+            {
+                if (_hasLoggedIn && _hook["VM_PHASE"] == "follow")
+                    Older.Open().Dispose();
+            }
+            catch (NoResponseException)
+            {
+                return work.IsCompleted;
+            }
+            catch (HookException)
+            {
+                // The server has responded, or the statement fails too.
+            }
+        }
+        return true;
+    }
+
     private void MaintainAndReport()
     {
+        FollowerLimits.Publish(servers.Options);
+        FollowerLimits.Enforce(servers.Options);
         using IDisposable staging = ServerPair.Lock();
-        ReverseReplication.LimitWal(servers.Options);
         FollowState? state = _reverse.State;
         // A promoted standby and a restored base backup have the objects of reverse replication, but not its slots.
         if (state is null or { IsRemoved: true } && (servers.Cutover.Members.Length > 1 || _hook["VM_PHASE"] == "unfollow"))
@@ -112,9 +144,12 @@ internal sealed class Follow(ServerPair servers)
 
     private bool IsOlderUp()
     {
+        // Each attempt takes ten seconds if the server is frozen.
+        if (_loginError is not null)
+            return false;
         try
         {
-            return Older.Major > 0;
+            return _hasLoggedIn = Older.Major > 0;
         }
         catch (HookException error)
         {
@@ -227,6 +262,7 @@ internal sealed class Follow(ServerPair servers)
             return;
         }
         CopySequences(state);
+        state.Streamed.ForEach(PruneMigrations);
         Counters.Advance(servers.Source, Older, new(Counters.Quick, Counters.Quick));
         // The check of a rollback must not wait for the verifier.
         staging.Dispose();
@@ -250,14 +286,33 @@ internal sealed class Follow(ServerPair servers)
             using Session target = Older.Open(database.Name);
             try
             {
+                Array.ForEach([source, target], session => session.Execute($"SET {Server.ShortLockTimeout}"));
                 Replication.CopySequences(source, target);
             }
             catch (SqlException error) when (ServerDigest.IsTransient(error))
             {
-                // The migration that adds the sequence is on its way.
+                // A client has locked a sequence, or the migration that adds it is on its way.
                 _hook.Print(error.Message);
             }
         }
+    }
+
+    // A table that gets its key after its rows sends those as migrations. The older server reads them from the WAL.
+    private void PruneMigrations(Database database)
+    {
+        using Session session = servers.Source.Open(database.Name);
+        session.Execute(
+            """
+            DO $$BEGIN
+                IF pg_table_size('vmproxy_cutover.migrations') > 8 << 20 THEN
+                    SET LOCAL synchronous_commit = off;
+                    LOCK vmproxy_cutover.migrations NOWAIT;
+                    TRUNCATE vmproxy_cutover.migrations;
+                END IF;
+            EXCEPTION WHEN lock_not_available THEN
+            END$$
+            """
+        );
     }
 
     // Unlogged tables do not outlast a failure anyway. Unlike pg_relation_size, this waits for no lock.
@@ -289,20 +344,11 @@ internal sealed class Follow(ServerPair servers)
         Verifier.Report(_hook, evidence);
         if (evidence.Differences.Count == 0)
         {
-            string status =
-                oversized.Length > 0
-                    ? $", except in {DifferenceException.List(oversized)}. Add a key, or raise POSTGRES_PAUSE_COPY_MB"
-                : isVerified ? ""
-                : ", and is being verified";
-            // Their writes are lost with this server, however small the lag is.
+            string? obstacle = new RollbackPreview(servers, state).FindObstacle(verifier.Unstreamed);
             string[] unreplicated = [.. state.Streamed.SelectMany(UnreplicatedTables)];
-            if (unreplicated.Length > 0 && oversized.Length == 0)
-                status += $". Writes to {DifferenceException.List(unreplicated)} arrive only in the pause of a rollback";
-            _hook.Readiness(
-                isVerified,
-                $"Version {Older.Version} follows{status}.",
-                unreplicated.Length == 0 ? lag : null,
-                isStalled: oversized.Length > 0
+            new FollowerStatus(Older.Version, isVerified, obstacle, oversized, unreplicated, verifier.Unstreamed).Report(
+                _hook,
+                lag
             );
             return;
         }

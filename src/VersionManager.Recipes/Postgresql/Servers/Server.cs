@@ -18,6 +18,12 @@ internal sealed class Server
     /// <summary>In the configuration of a server whose hooks suspend and resume pg_cron.</summary>
     public const string CronLabel = "# This version runs the jobs of pg_cron only while it is active.";
 
+    /// <summary>The phase in which the follow hook runs a rollback's check. Its sessions wait only briefly for a lock.</summary>
+    public const string BackgroundCheck = "follow check";
+
+    /// <summary>Shorter than deadlock_timeout, so that no client's transaction is chosen as the victim of a deadlock.</summary>
+    public const string ShortLockTimeout = "lock_timeout=200";
+
     public static readonly Rule LoginFails = Rule.Refusal(
         "Cannot connect to version {version}: {error}.",
         "Check POSTGRES_USER, POSTGRES_PASSWORD (after a change, POSTGRES_PREVIOUS_PASSWORD too), and that version's "
@@ -92,6 +98,10 @@ internal sealed class Server
                         row => (row.GetInt32(0), row.GetBoolean(1))
                     )[0];
                     return server;
+                }
+                catch (NoResponseException error)
+                {
+                    throw new HookException($"{LoginFails.Of(version, error.Message)}");
                 }
                 catch (HookException error)
                 {
@@ -265,6 +275,7 @@ internal sealed class Server
             settings
                 .Concat(Major >= 14 ? ["client_connection_check_interval=1s"] : [])
                 .Concat(SettingsOf(_number))
+                .Concat(_options.Hook["VM_PHASE"] == BackgroundCheck ? [ShortLockTimeout] : [])
                 .Select(setting => $"--{setting.Replace(" ", "\\ ")}")
         );
 }

@@ -95,7 +95,11 @@ internal sealed class Session : IDisposable
         {
             throw new SqlException(error.MessageText, error.SqlState);
         }
-        catch (Exception error) when (error is NpgsqlException or SocketException or TimeoutException)
+        catch (Exception error) when (error is TimeoutException or NpgsqlException { InnerException: TimeoutException })
+        {
+            throw new NoResponseException();
+        }
+        catch (Exception error) when (error is NpgsqlException or SocketException)
         {
             throw new HookException(error.InnerException is { } cause ? $"{error.Message}: {cause.Message}" : error.Message);
         }
@@ -117,3 +121,6 @@ internal sealed class SqlException(string message, string state) : HookException
 {
     public string State => state;
 }
+
+/// <summary>A login has timed out.</summary>
+internal sealed class NoResponseException() : HookException("the server does not respond");

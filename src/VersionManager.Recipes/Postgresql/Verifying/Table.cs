@@ -42,6 +42,9 @@ internal sealed record Table(uint Oid, uint File, string Key, string Name)
     /// <summary>Whether the pause can copy it again.</summary>
     public bool IsRepairable => Kind == 'r' && Oid >= 16384;
 
+    /// <summary>Whether it is one of the two catalogs of large objects.</summary>
+    public bool IsLargeObjects => Oid < 16384;
+
     public static Table Read(DbDataReader row)
     {
         string Raw(int column) => RawText.Encoding.GetString(row.GetFieldValue<byte[]>(column));

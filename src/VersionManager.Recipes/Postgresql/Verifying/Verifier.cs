@@ -61,6 +61,9 @@ internal sealed class Verifier : IDisposable
         _pass = new Pass(servers.Options, _pair);
     }
 
+    /// <summary>What replication does not carry, as the last background pass has found it.</summary>
+    public List<Comparison> Unstreamed { get; private set; } = [];
+
     private long RepairLimit => (long)_servers.Options.PauseCopyMegabytes << 20;
 
     /// <summary>The evidence and the error name only the first differences, so the hook's output lists more.</summary>
@@ -124,6 +127,7 @@ internal sealed class Verifier : IDisposable
         List<Comparison> results = _servers.Hook.ComparesEverything
             ? _pass.Run(_ => true, _ => true, isUpgraded: false, isBackground: false)
             : _pass.Run(table => _started - table.State.ReadAt > PassInterval, IsIndexDue, isUpgraded: false, isBackground: true);
+        Unstreamed = results.FindAll(table => !table.Table.IsStreamed);
         if (_pass.Repaired.Count > 0)
         {
             _pair.State.Rebuilt.UnionWith(_pass.Repaired);
