@@ -157,9 +157,10 @@ web_needs() {
 needs() {
     case $task in
         build | install | package | shell | simulate) printf '%s\n' "$build_needs" ;;
-        demo | faults | handovers | pauses | scale | spread | status) printf '%s\n' "$build_needs" "$node_needs" ;;
+        demo | faults | handovers | scale | spread | status) printf '%s\n' "$build_needs" "$node_needs" ;;
         compat | recipes) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" 'command curl = curl' ;;
         safety) printf '%s\n' "$build_needs" "$node_needs" "$safety_needs" 'file /usr/bin/node = nodejs' ;;
+        pauses) printf '%s\n' "$build_needs" "$node_needs" 'command sysbench = sysbench' ;;
         rollouts) printf '%s\n' "$build_needs" "$node_needs" 'command ansible-playbook = ansible-core' ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
         test | coverage) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" ;;

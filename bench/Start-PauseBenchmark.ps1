@@ -15,7 +15,7 @@
 [CmdletBinding()]
 param(
     # Any of overhead, redis, postgresql, etcd, connections, copy, standbys, redis-sentinel, redis-cluster, mysql-replicas,
-    # mariadb, mariadb-copy, redis-imported and postgresql-imported. The default is all.
+    # mariadb, mariadb-copy, redis-imported, postgresql-imported, postgresql-following and mariadb-following. The default is all.
     [string[]] $Part = @(),
 
     # Measurements per case.
@@ -46,7 +46,8 @@ $ErrorActionPreference = 'Stop'
 Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.CutoverBenchmark.psm1')
 
 $known = 'overhead', 'redis', 'postgresql', 'etcd', 'connections', 'copy', 'standbys', 'redis-sentinel', 'redis-cluster',
-    'mysql-replicas', 'mariadb', 'mariadb-copy', 'redis-imported', 'postgresql-imported'
+    'mysql-replicas', 'mariadb', 'mariadb-copy', 'redis-imported', 'postgresql-imported', 'postgresql-following',
+    'mariadb-following'
 # From a command line, several names come as one word.
 $Part = $Part ? $Part -split ',' : $known
 $unknown = @($Part | Where-Object { $_ -notin $known })

@@ -8,8 +8,8 @@ function Measure-BenchmarkPart {
     param([string] $Part, [int] $Rounds, [int] $Megabytes, [int] $Tables, [int] $Connections, [string] $Artifacts)
     $application = $Part -in 'overhead', 'connections' ? 'redis' : $Part -in 'copy', 'standbys' ? 'postgresql' : $Part
     $application, $topology = $application -split '-'
-    if ($topology -in 'copy', 'imported') { $topology = $null }
-    $nodes = $topology -or $Part -in 'overhead', 'etcd', 'standbys' ? 3 : 1
+    if ($topology -in 'copy', 'imported', 'following') { $topology = $null }
+    $nodes = $topology -or $Part -in 'overhead', 'etcd', 'standbys' ? 3 : $Part -like '*-following' ? 2 : 1
     $demo = New-Demo -Application $application -Nodes $nodes -TimeoutSeconds 300 -Artifacts $Artifacts -Json $true
     try {
         switch ($Part) {
@@ -22,6 +22,7 @@ function Measure-BenchmarkPart {
             'mariadb-copy' { Measure-MariadbCopy -Demo $demo -Rounds $Rounds -Megabytes (10 * $Megabytes) -Tables $Tables }
             'standbys' { Measure-Topology -Demo $demo -Topology standbys -Rounds $Rounds -Megabytes $Megabytes }
             { $_ -like '*-imported' } { Measure-ImportedServer -Demo $demo -Rounds $Rounds }
+            { $_ -like '*-following' } { Measure-Following -Demo $demo -Rounds $Rounds }
             { $topology } {
                 Measure-Topology -Demo $demo -Topology $topology -Rounds $Rounds -Megabytes $Megabytes, (10 * $Megabytes)
             }
