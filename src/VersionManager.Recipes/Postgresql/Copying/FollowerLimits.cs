@@ -10,7 +10,7 @@ namespace VersionManager.Recipes.Postgresql.Copying;
 /// <summary>Ends reverse replication before it costs the active server too much of its disk.</summary>
 internal static class FollowerLimits
 {
-    /// <summary>Matches the slots of any reverse replication. They exist before the state file does, and may outlast it.</summary>
+    /// <summary>The slots of any reverse replication. They exist before the state file does, and may outlast it.</summary>
     public const string Slots = "^vmproxy_cutover_[0-9a-f]+_back_";
 
     // A hook has the current options, and the instance manager only those of its start.

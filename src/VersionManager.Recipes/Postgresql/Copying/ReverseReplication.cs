@@ -253,8 +253,9 @@ internal sealed class ReverseReplication(ServerPair servers)
                     SELECT loid FROM pg_largeobject
                     WHERE age(xmin) <= (SELECT age(oldest_transaction) FROM vmproxy_cutover.baseline))
             ), (
-                SELECT coalesce(sum(greatest(f.relpages * 8192::bigint, (pg_stat_file(pg_relation_filepath(f.oid), true)).size)), 0)
-                FROM pg_class v JOIN pg_class f ON f.oid IN (v.oid, v.reltoastrelid)
+                SELECT coalesce(sum(greatest(f.relpages * 8192::bigint, size)), 0)
+                FROM pg_class v JOIN pg_class f ON f.oid IN (v.oid, v.reltoastrelid),
+                    pg_stat_file(pg_relation_filepath(f.oid), true)
                 WHERE v.oid IN (SELECT to_regclass(object) FROM vmproxy_cutover.ddl_log WHERE command ~ '^REFRESH')
             )::bigint
             """,
