@@ -1,7 +1,8 @@
 namespace VersionManager.Recipes.Rules;
 
 /// <summary>
-/// A condition has the same id in all recipes. Where a recipe was released with another id, its messages carry both.
+/// A condition has the same id in all recipes. Where a recipe was released with another id, its warnings and refusals carry
+/// both.
 /// </summary>
 internal static class Aliases
 {

@@ -12,7 +12,10 @@ internal sealed record Finding(string? Id, Severity Severity, string Message)
     /// <summary>One line of a cutover's plan.</summary>
     public static Finding Fact(PlanTopic topic, string message) => Note(message) with { Topic = topic };
 
-    public override string ToString() => Id is null ? Message : $"{Message} {Aliases.Label(Id)}";
+    public override string ToString() =>
+        Id is null ? Message
+        : Severity == Severity.Note ? $"{Message} [{Aliases.CommonIds.GetValueOrDefault(Id, Id)}]"
+        : $"{Message} {Aliases.Label(Id)}";
 }
 
 internal static class FindingExtensions

@@ -44,6 +44,8 @@ public sealed class PostgresqlSettingsTests
     [InlineData("removed_setting", "default:1", null, "")]
     [InlineData("ssl", "default:on", null, "SettingsDiffer")]
     [InlineData("ssl", "default:off", "default:on", "DefaultsDiffer")]
+    [InlineData("work_mem", "default:4MB", "default:8MB", "")]
+    [InlineData("synchronous_commit", "default:off", "default:on", "")]
     [InlineData("ssl", "system:on", null, "TargetLacksCertificate")]
     [InlineData("unix_socket_permissions", "release:0777", null, "HostSocketCloses")]
     [InlineData("unix_socket_permissions", "release:0777", "release:0770", "HostSocketChanges")]
@@ -78,6 +80,10 @@ public sealed class PostgresqlSettingsTests
         Assert.Empty(new SettingsDecision(facts with { Request = Up(name) }).CarriedText());
         Assert.Empty(new SettingsDecision(facts with { PatroniParameters = [] }).CarriedText());
     }
+
+    [Fact]
+    public void Findings_ChangedDefault_HasOneId() =>
+        Assert.EndsWith("'on'. [DefaultsChange]", $"{Assert.Single(Decide(Facts("ssl", "default:off", "default:on")))}");
 
     [Fact]
     public void Findings_ValueThatTheCopyBrings_IsNoChange()

@@ -9,7 +9,6 @@ using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Pooling;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Postgresql.Settings;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
@@ -45,8 +44,7 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         // A rebuild tries them after it has released the lock, for which the check of a rollback waits.
         if (_finished is null && !_cutover.IsRebuild && method is CopyMethod.Logical or CopyMethod.Physical)
             TryDefinitions(method);
-        // Distant major versions differ in so many defaults that they would displace the plan's other lines.
-        return new(method, [.. ServerFirst(_findings).OrderBy(each => each.Id == SettingsDecision.DefaultsDiffer.Id)]);
+        return new(method, [.. ServerFirst(_findings)]);
     }
 
     /// <summary>The method and all findings, without a trial and without failing for a refusal.</summary>

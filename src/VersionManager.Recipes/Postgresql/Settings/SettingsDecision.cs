@@ -72,7 +72,7 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
             .. RollbackWeakensSettings.When(_request.IsForward && stronger.Count > 0, stronger),
             .. Archive(),
             .. Listed(SettingsDiffer, changes.Where(change => !IsHarmlessDefault(change)), perLine: 8),
-            .. Listed(DefaultsDiffer, changes.Where(IsHarmlessDefault), perLine: 2),
+            .. Listed(DefaultsDiffer, changes.Where(change => IsHarmlessDefault(change) && AffectsClients(change)), perLine: 2),
         ];
         foreach (string[] names in byCarried[true].Select(change => change.Name).Chunk(8))
             findings.Add(Finding.Note($"carries over {string.Join(", ", names)}"));
@@ -81,6 +81,9 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
 
     private static bool IsHarmlessDefault(SettingChange change) =>
         change.IsDefault && change.Guard?.IsWorse(change.Old, change.New) != true;
+
+    // The others concern performance, logs, storage and the paths of a build.
+    private static bool AffectsClients(SettingChange change) => change.Guard is { } guard && guard.Harm != Guard.WeakerDurability;
 
     private IEnumerable<Setting> Compared(ServerSettings server) =>
         server.Settings.Where(setting =>
