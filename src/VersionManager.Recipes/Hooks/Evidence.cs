@@ -17,6 +17,9 @@ internal sealed record Evidence(string Method, long Objects, long Items, long By
     /// <summary>The objects that differ, and so stop the switch.</summary>
     public IReadOnlyList<string> Differences { get; init; } = [];
 
+    /// <summary>Those of the differences that another copy would have too.</summary>
+    public IReadOnlyList<string> Recurring { get; init; } = [];
+
     /// <summary>The objects that differed, and were copied or built again.</summary>
     public IReadOnlyList<string> Repaired { get; init; } = [];
 

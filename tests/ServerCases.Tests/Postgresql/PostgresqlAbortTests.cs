@@ -30,6 +30,14 @@ public sealed class PostgresqlAbortTests(AbortStory story) : IClassFixture<Abort
 
     [Fact]
     public void Precopy_CopyDiffers_Fails() => story.AssertFailed("drift", "The copy differs from the source in public.drifting");
+
+    [Fact]
+    public void Check_RestoreChangesADefinition_NamesTheDifference() =>
+        story.AssertFinding("tried", "DefinitionChanges", AbortStory.LostOrder);
+
+    [Fact]
+    public void Precopy_RestoreChangesADefinition_SaysThatAnotherCopyWouldToo() =>
+        story.AssertFailed("untried", $"{AbortStory.LostOrder}. Another copy would differ too.");
 }
 
 public sealed class AbortStory : PostgresqlStory
@@ -40,6 +48,8 @@ public sealed class AbortStory : PostgresqlStory
         CREATE TABLE drifting (n float8 GENERATED ALWAYS AS (unstable()) STORED);
         INSERT INTO drifting DEFAULT VALUES;
         """;
+
+    public const string LostOrder = "index public.descending_pkey of database postgres (indoption is '3', but '0' in the copy)";
 
     public static readonly Dictionary<string, string> Changes = new()
     {
@@ -82,7 +92,26 @@ public sealed class AbortStory : PostgresqlStory
         Record("leftovers", [.. await Older.LeftoversAsync(), .. await Newer.LeftoversAsync()]);
         await RecordSqlAsync("full identities", "SELECT relname FROM pg_class WHERE relreplident = 'f'");
 
-        await Active.SqlAsync($"DROP DATABASE late; {Drift}");
+        // No dump has the sort order of a primary key.
+        await Active.SqlAsync(
+            """
+            DROP DATABASE late;
+            CREATE TABLE descending (id int PRIMARY KEY);
+            UPDATE pg_index SET indoption = '3' WHERE indrelid = 'descending'::regclass;
+            """
+        );
+        Record("tried", await Application.CheckAsync("2.0"));
+        // The check does not restore an index that has an ordinary role's function.
+        await Active.SqlAsync(
+            """
+            CREATE FUNCTION half(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1 / 2';
+            ALTER FUNCTION half OWNER TO shop;
+            CREATE INDEX ON descending (half(id));
+            """
+        );
+        await RecordAbortAsync("untried", "2.0");
+
+        await Active.SqlAsync($"DROP TABLE descending; {Drift}");
         await RecordAbortAsync("drift", "2.0");
 
         async Task FailFinalAsync(string name, string script)

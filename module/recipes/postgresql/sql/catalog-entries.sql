@@ -49,7 +49,8 @@ SELECT concat_ws(', ', class, id, subid), textsend(type), textsend(CASE type
     textsend(concat(expression)),
     textsend(concat(pg_get_userbyid(CASE WHEN $1 < 14 AND owner = to_regrole('pg_database_owner')
         THEN (SELECT datdba FROM pg_database WHERE datname = current_database()) ELSE owner END))),
-    textsend(coalesce(grants, '[]')), textsend(concat(description)), textsend(concat(repair))
+    textsend(coalesce(grants, '[]')), textsend(concat(description)), textsend(concat(repair)),
+    textsend(concat(definition)), names
 FROM objects
     LEFT JOIN members ON classid = CASE WHEN relation IS NULL THEN class ELSE 'pg_class'::regclass::oid END
         AND objid = coalesce(relation, id)

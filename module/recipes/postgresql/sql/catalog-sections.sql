@@ -4,12 +4,14 @@
 --   namespace, relation      what it belongs to
 --   version                  the transaction that has written it
 --   definition, literal      properties that hold names, and those that hold users' text
+--   names                    for messages: the fields of a definition, and after a semicolon the literal
 --   expression               statements with its expressions, for catalog-reparse.sql
 --   varies                   whether a restore may rightly give it another definition
 --   repair                   a statement for what a dump omits
 SELECT described.* FROM (
     SELECT 0 AS subid, ''::text AS part, 0::oid AS namespace, NULL::oid AS relation, NULL::oid AS owner, NULL::aclitem[] AS acl,
         ''::text AS definition, ''::text AS literal, ''::text AS expression, false AS varies, ''::text AS repair,
+        ''::text AS names,
         -- The columns that some versions lack, with the values that say how those behave.
         ''::"char" AS attcompression, false AS indnullsnotdistinct, true AS conenforced, false AS conperiod, -1 AS stxstattarget,
         NULL::pg_node_tree AS stxexprs, false AS pubviaroot, 'n'::"char" AS pubgencols, NULL::pg_node_tree AS prqual,
@@ -17,7 +19,7 @@ SELECT described.* FROM (
         0::oid AS rngmultitypid
 ) defaults, LATERAL (
     SELECT class::oid, id, subid::int, part::text, relation, version, owner, acl, definition::text COLLATE "C",
-        literal::text COLLATE "C", expression COLLATE "C", varies, repair COLLATE "C"
+        literal::text COLLATE "C", expression COLLATE "C", varies, repair COLLATE "C", names::text
     FROM (/* section */) section (class, id, version)
     WHERE (id >= 16384 OR version::text::bigint > (TABLE initdb) OR id IN (TABLE commented)
             OR class = ANY ('{pg_class,pg_namespace,pg_language,pg_extension,pg_largeobject}'::regclass[]))
@@ -31,8 +33,9 @@ FROM pg_namespace
 -- # pg_class pg_inherits pg_foreign_table
 SELECT tableoid, oid, xmin, oid AS relation, relowner AS owner,
     coalesce(relacl, acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::"char", relowner)) AS acl,
-    ROW(CASE WHEN relkind <> 'S' OR $1 >= 15 THEN relpersistence END, relkind, reloftype::regtype, relrowsecurity,
-        relforcerowsecurity, (SELECT amname FROM pg_am WHERE oid = relam AND amname <> 'heap'),
+    -- A partitioned table has no storage, and since 18 it cannot be unlogged.
+    ROW(CASE WHEN relkind = 'p' THEN 'p' WHEN relkind <> 'S' OR $1 >= 15 THEN relpersistence END, relkind, reloftype::regtype,
+        relrowsecurity, relforcerowsecurity, (SELECT amname FROM pg_am WHERE oid = relam AND amname <> 'heap'),
         (SELECT spcname FROM pg_tablespace WHERE oid = reltablespace),
         -- The recipe gives tables without a key a full identity for a time.
         CASE WHEN relkind NOT IN ('r', 'p') THEN NULL
@@ -45,7 +48,11 @@ SELECT tableoid, oid, xmin, oid AS relation, relowner AS owner,
         FROM pg_foreign_table JOIN pg_foreign_server s ON s.oid = ftserver WHERE ftrelid = c.oid)) AS literal,
     CASE WHEN oid IN (SELECT objid FROM members) THEN format(
         'UPDATE pg_class SET reloptions = %L, relrowsecurity = %L, relforcerowsecurity = %L WHERE oid = %L::regclass',
-        reloptions, relrowsecurity, relforcerowsecurity, oid::regclass) END AS repair
+        reloptions, relrowsecurity, relforcerowsecurity, oid::regclass)
+        -- The sequence of such a table's identity column would become logged with it.
+        WHEN (relkind, relpersistence) = ('S', 'u') THEN format('ALTER SEQUENCE %s SET UNLOGGED', oid::regclass) END AS repair,
+    'relpersistence relkind reloftype relrowsecurity relforcerowsecurity relam tablespace relreplident parents;bounds or
+        options' AS names
 FROM pg_class c WHERE relkind NOT IN ('i', 'I', 'c')
 
 -- # pg_attribute
@@ -88,14 +95,16 @@ FROM pg_attrdef
 SELECT 'pg_class'::regclass, seqrelid, xmin, 'options' AS part, seqrelid AS relation,
     ROW(seqtypid::regtype, seqstart, seqincrement, seqmax, seqmin, seqcache, seqcycle, ARRAY(
         SELECT (pg_identify_object(refclassid, refobjid, refobjsubid)).identity FROM pg_depend
-        WHERE (classid, objid) = ('pg_class'::regclass, seqrelid) AND refobjsubid > 0)) AS definition
+        WHERE (classid, objid) = ('pg_class'::regclass, seqrelid) AND refobjsubid > 0)) AS definition,
+    'seqtypid seqstart seqincrement seqmax seqmin seqcache seqcycle column' AS names
 FROM pg_sequence
 
 -- # pg_index
 -- A dump omits an index whose build has failed, and may omit or complete a partitioned one that lacks partitions.
+-- It omits NULLS NOT DISTINCT of a primary key, which has no nulls.
 SELECT c.tableoid, c.oid, i.xmin, indrelid AS relation, NOT indisvalid AS varies,
-    ROW(indrelid::regclass, indisunique, indnullsnotdistinct, indimmediate, indisclustered, indisreplident, indoption,
-        (SELECT amname FROM pg_am WHERE oid = relam), (SELECT spcname FROM pg_tablespace WHERE oid = reltablespace),
+    ROW(indrelid::regclass, indisunique, indnullsnotdistinct AND NOT indisprimary, indimmediate, indisclustered, indisreplident,
+        indoption, (SELECT amname FROM pg_am WHERE oid = relam), (SELECT spcname FROM pg_tablespace WHERE oid = reltablespace),
         ARRAY(SELECT unnest(reloptions) ORDER BY 1), ARRAY(SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = c.oid),
         ARRAY(
             SELECT ROW((SELECT attname FROM pg_attribute WHERE (attrelid, attnum) = (indrelid, indkey[a.attnum - 1])),
@@ -107,7 +116,9 @@ SELECT c.tableoid, c.oid, i.xmin, indrelid AS relation, NOT indisvalid AS varies
         format('CREATE VIEW vmproxy_cutover_probe.v AS SELECT ROW(%s) IS NULL FROM ONLY %s WHERE %s',
             pg_get_expr(indexprs, indrelid), indrelid::regclass, coalesce(pg_get_expr(indpred, indrelid), 'true'))
     END AS expression,
-    CASE WHEN indrelid IN (SELECT objid FROM members) THEN pg_get_indexdef(c.oid) END AS repair
+    CASE WHEN indrelid IN (SELECT objid FROM members) THEN pg_get_indexdef(c.oid) END AS repair,
+    'table indisunique indnullsnotdistinct indimmediate indisclustered indisreplident indoption relam tablespace reloptions
+        parent columns' AS names
 FROM pg_index i JOIN pg_class c ON c.oid = indexrelid WHERE c.oid >= 16384 AND ((indisvalid AND indisready) OR relkind = 'I')
 
 -- # pg_partitioned_table
@@ -118,7 +129,7 @@ SELECT 'pg_class'::regclass, partrelid, xmin, 'partition key' AS part, partrelid
             (SELECT collname FROM pg_collation WHERE oid = partcollation[n]))
         FROM generate_series(0, partnatts - 1) n)) AS definition,
     format('CREATE VIEW vmproxy_cutover_probe.v AS SELECT ROW(%s) IS NULL FROM ONLY %s', pg_get_expr(partexprs, partrelid),
-        partrelid::regclass) AS expression
+        partrelid::regclass) AS expression, 'partstrat columns' AS names
 FROM pg_partitioned_table
 
 -- # pg_constraint
@@ -129,7 +140,8 @@ SELECT tableoid, oid, xmin, connamespace AS namespace, nullif(conrelid, 0) AS re
         CASE contype WHEN 'f' THEN pg_get_constraintdef(oid) WHEN 'c' THEN connoinherit::text END) AS definition,
     CASE contype WHEN 'c' THEN format('CREATE VIEW vmproxy_cutover_probe.v AS SELECT FROM %s WHERE %s', coalesce(
         (SELECT format('(SELECT NULL::%s AS value) t', format_type(typbasetype, typtypmod)) FROM pg_type WHERE oid = contypid),
-        'ONLY ' || conrelid::regclass), pg_get_expr(conbin, conrelid)) END AS expression
+        'ONLY ' || conrelid::regclass), pg_get_expr(conbin, conrelid)) END AS expression,
+    'contype condeferrable condeferred convalidated conenforced conperiod conexclop clause' AS names
 FROM pg_constraint WHERE contype NOT IN ('n', 't') AND conparentid = 0
 
 -- # pg_trigger
@@ -142,7 +154,9 @@ SELECT t.tableoid, t.oid, t.xmin, tgrelid AS relation,
         SELECT format('CREATE VIEW vmproxy_cutover_probe.v AS SELECT FROM %s old, %1$s new WHERE %s', tgrelid::regclass,
             substr(left(whole, -strpos(reverse(whole), reverse(ending)) - length(ending) + 1), strpos(whole, ' WHEN (') + 6))
         FROM pg_get_triggerdef(t.oid) whole, concat(' EXECUTE FUNCTION ') ending) END AS expression,
-    CASE WHEN tgrelid IN (SELECT objid FROM members) THEN pg_get_triggerdef(t.oid) END AS repair
+    CASE WHEN tgrelid IN (SELECT objid FROM members) THEN pg_get_triggerdef(t.oid) END AS repair,
+    'tgfoid tgtype tgenabled relhastriggers tgconstrrelid tgdeferrable tginitdeferred tgoldtable tgnewtable columns;arguments'
+        AS names
 FROM pg_trigger t JOIN pg_class c ON c.oid = tgrelid WHERE NOT (tgisinternal AND tgname ~ '^(RI|PK|Unique)_ConstraintTrigger')
 
 -- # pg_trigger
@@ -152,7 +166,8 @@ SELECT c.tableoid, c.oid, c.xmin, concat('triggers of ', conname, ', ', tgfoid::
         'UPDATE pg_trigger SET tgenabled = %L FROM pg_constraint k
         WHERE (tgconstraint, conname, tgrelid, tgfoid) = (k.oid, %L, %L::regclass, %L::regproc);
         UPDATE pg_class SET relname = relname WHERE oid = %3$L::regclass',
-        tgenabled, conname, tgrelid::regclass, tgfoid::regproc) AS repair, conparentid <> 0 AS varies
+        tgenabled, conname, tgrelid::regclass, tgfoid::regproc) AS repair, conparentid <> 0 AS varies,
+    'tgenabled relhastriggers' AS names
 FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid JOIN pg_constraint k ON k.oid = tgconstraint
 WHERE contype <> 't' AND (tgenabled <> 'O' OR NOT relhastriggers)
 
@@ -165,14 +180,16 @@ FROM pg_rewrite WHERE ev_type = '1' AND (ev_class >= 16384 OR xmin::text::bigint
 SELECT r.tableoid, r.oid, r.xmin, ev_class AS relation, ROW(ev_enabled, relhasrules) AS definition, (
         SELECT format('CREATE VIEW vmproxy_cutover_probe.v AS TABLE %s; %s', ev_class::regclass,
             overlay(whole PLACING ' TO vmproxy_cutover_probe.v' FROM greatest(strpos(whole, place), 1) FOR length(place)))
-        FROM pg_get_ruledef(r.oid) whole, concat(' TO ', ev_class::regclass) place) AS expression
+        FROM pg_get_ruledef(r.oid) whole, concat(' TO ', ev_class::regclass) place) AS expression,
+    'ev_enabled relhasrules' AS names
 FROM pg_rewrite r JOIN pg_class c ON c.oid = ev_class WHERE ev_type <> '1'
 
 -- # pg_policy
 SELECT tableoid, oid, xmin, polrelid AS relation,
     ROW(polcmd, polpermissive, ARRAY(SELECT DISTINCT pg_get_userbyid(unnest(polroles)) ORDER BY 1)) AS literal,
     format('CREATE VIEW vmproxy_cutover_probe.v AS SELECT ROW(%s) IS NULL FROM ONLY %s WHERE ROW(%s) IS NULL',
-        pg_get_expr(polqual, polrelid), polrelid::regclass, pg_get_expr(polwithcheck, polrelid)) AS expression
+        pg_get_expr(polqual, polrelid), polrelid::regclass, pg_get_expr(polwithcheck, polrelid)) AS expression,
+    ';command, kind or roles' AS names
 FROM pg_policy
 
 -- # pg_statistic_ext
@@ -180,7 +197,7 @@ SELECT tableoid, oid, xmin, stxrelid AS relation, stxowner AS owner,
     ROW(nullif(stxstattarget, -1), ARRAY(SELECT unnest(stxkind) ORDER BY 1),
         ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = stxrelid AND attnum = ANY (stxkeys) ORDER BY 1)) AS definition,
     format('CREATE VIEW vmproxy_cutover_probe.v AS SELECT ROW(%s) IS NULL FROM ONLY %s', pg_get_expr(stxexprs, stxrelid),
-        stxrelid::regclass) AS expression
+        stxrelid::regclass) AS expression, 'stxstattarget stxkind columns' AS names
 FROM pg_statistic_ext
 
 -- # pg_proc
@@ -193,7 +210,9 @@ SELECT tableoid, oid, xmin, pronamespace AS namespace, proowner AS owner, coales
         SELECT CASE WHEN entry ~ '^(search_path|temp_tablespaces)=' THEN lower(translate(entry, '" ', '')) ELSE entry END
         FROM unnest(proconfig) entry ORDER BY 1)) AS literal,
     'CREATE VIEW vmproxy_cutover_probe.v AS SELECT ROW(' || pg_get_expr(proargdefaults, 0) || ') IS NULL' AS expression,
-    CASE WHEN prokind <> 'a' AND oid IN (SELECT objid FROM members) THEN pg_get_functiondef(oid) END AS repair
+    CASE WHEN prokind <> 'a' AND oid IN (SELECT objid FROM members) THEN pg_get_functiondef(oid) END AS repair,
+    'prolang procost prorows prosupport prokind prosecdef proleakproof proisstrict proretset provolatile proparallel
+        prorettype protrftypes proargnames proargmodes proallargtypes;body or settings' AS names
 FROM pg_proc WHERE oid NOT IN (SELECT objid FROM pg_depend WHERE (classid, deptype) = ('pg_proc'::regclass, 'i'))
 
 -- # pg_proc.prosqlbody
@@ -208,7 +227,10 @@ SELECT p.tableoid, p.oid, a.xmin, 'functions' AS part, pronamespace AS namespace
     ROW(aggkind, aggnumdirectargs, aggtransfn, aggfinalfn, aggcombinefn, aggserialfn, aggdeserialfn, aggmtransfn, aggminvtransfn,
         aggmfinalfn, CASE WHEN aggfinalfn <> 0 THEN (aggfinalextra, aggfinalmodify) END,
         CASE WHEN aggmfinalfn <> 0 THEN (aggmfinalextra, aggmfinalmodify) END, aggsortop::regoperator, aggtranstype::regtype,
-        aggtransspace, aggmtranstype::regtype, aggmtransspace) AS definition, ROW(agginitval, aggminitval) AS literal
+        aggtransspace, aggmtranstype::regtype, aggmtransspace) AS definition, ROW(agginitval, aggminitval) AS literal,
+    'aggkind aggnumdirectargs aggtransfn aggfinalfn aggcombinefn aggserialfn aggdeserialfn aggmtransfn aggminvtransfn
+        aggmfinalfn aggfinalmodify aggmfinalmodify aggsortop aggtranstype aggtransspace aggmtranstype aggmtransspace;initial
+        value' AS names
 FROM pg_aggregate a JOIN pg_proc p ON p.oid = aggfnoid
 
 -- # pg_type pg_enum pg_range
@@ -221,18 +243,21 @@ SELECT tableoid, oid, xmin, typnamespace AS namespace, typowner AS owner, coales
             (SELECT collname FROM pg_collation WHERE oid = rngcollation), CASE WHEN $1 >= 14 THEN rngmultitypid::regtype END)
         FROM pg_range WHERE rngtypid = t.oid)) AS definition,
     ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder) AS literal,
-    'CREATE VIEW vmproxy_cutover_probe.v AS SELECT ROW(' || pg_get_expr(typdefaultbin, 0) || ') IS NULL' AS expression
+    'CREATE VIEW vmproxy_cutover_probe.v AS SELECT ROW(' || pg_get_expr(typdefaultbin, 0) || ') IS NULL' AS expression,
+    'typtype typnotnull typbasetype typcollation representation range;labels' AS names
 FROM pg_type t WHERE typtype <> 'm' AND oid NOT IN (SELECT typarray FROM pg_type)
     AND (typrelid = 0 OR typrelid IN (SELECT oid FROM pg_class WHERE relkind = 'c'))
 
 -- # pg_cast
-SELECT tableoid, oid, xmin, ROW(castfunc::regprocedure, castcontext, castmethod) AS definition
+SELECT tableoid, oid, xmin, ROW(castfunc::regprocedure, castcontext, castmethod) AS definition,
+    'castfunc castcontext castmethod' AS names
 FROM pg_cast WHERE oid NOT IN (SELECT objid FROM pg_depend WHERE (classid, deptype) = ('pg_cast'::regclass, 'i'))
 
 -- # pg_collation
 -- Those in pg_catalog are the host's.
 SELECT tableoid, oid, xmin, collnamespace AS namespace, collowner AS owner,
-    ROW(collprovider, collisdeterministic, collicurules, CASE collprovider WHEN 'c' THEN (collcollate, collctype) END) AS literal
+    ROW(collprovider, collisdeterministic, collicurules, CASE collprovider WHEN 'c' THEN (collcollate, collctype) END) AS literal,
+    ';provider, locale or rules' AS names
 FROM pg_collation WHERE collnamespace <> 'pg_catalog'::regnamespace
 
 -- # pg_collation
@@ -243,18 +268,20 @@ FROM pg_collation WHERE collnamespace <> 'pg_catalog'::regnamespace AND collprov
 
 -- # pg_conversion
 SELECT tableoid, oid, xmin, connamespace AS namespace, conowner AS owner,
-    ROW(conforencoding, contoencoding, conproc, condefault) AS definition
+    ROW(conforencoding, contoencoding, conproc, condefault) AS definition,
+    'conforencoding contoencoding conproc condefault' AS names
 FROM pg_conversion
 
 -- # pg_operator
 SELECT tableoid, oid, xmin, oprnamespace AS namespace, oprowner AS owner,
-    ROW(oprcanmerge, oprcanhash, oprcom::regoperator, oprnegate::regoperator, oprcode, oprrest, oprjoin) AS definition
+    ROW(oprcanmerge, oprcanhash, oprcom::regoperator, oprnegate::regoperator, oprcode, oprrest, oprjoin) AS definition,
+    'oprcanmerge oprcanhash oprcom oprnegate oprcode oprrest oprjoin' AS names
 FROM pg_operator WHERE oprcode <> 0
 
 -- # pg_opclass
 SELECT tableoid, oid, xmin, opcnamespace AS namespace, opcowner AS owner,
     ROW((SELECT opfname FROM pg_opfamily WHERE oid = opcfamily), opcintype::regtype, opcdefault,
-        nullif(nullif(opckeytype, opcintype), 0)::regtype) AS definition
+        nullif(nullif(opckeytype, opcintype), 0)::regtype) AS definition, 'opcfamily opcintype opcdefault opckeytype' AS names
 FROM pg_opclass
 
 -- # pg_opfamily pg_amop pg_amproc
@@ -273,7 +300,8 @@ SELECT tableoid, oid, xmin, ROW(amhandler, amtype) AS definition FROM pg_am
 
 -- # pg_language
 SELECT tableoid, oid, xmin, lanowner AS owner, coalesce(lanacl, acldefault('l', lanowner)) AS acl,
-    ROW(lanpltrusted, lanplcallfoid::regproc, laninline::regproc, lanvalidator::regproc) AS definition
+    ROW(lanpltrusted, lanplcallfoid::regproc, laninline::regproc, lanvalidator::regproc) AS definition,
+    'lanpltrusted lanplcallfoid laninline lanvalidator' AS names
 FROM pg_language
 
 -- # pg_transform
@@ -284,7 +312,7 @@ SELECT tableoid, oid, coalesce(
         (SELECT m.xmin FROM pg_ts_config_map m WHERE mapcfg = c.oid AND m.xmin::text::bigint > (TABLE initdb) LIMIT 1), xmin),
     cfgnamespace AS namespace, cfgowner AS owner, ROW((SELECT prsname FROM pg_ts_parser WHERE oid = cfgparser), ARRAY(
         SELECT (maptokentype, mapdict::regdictionary) FROM pg_ts_config_map WHERE mapcfg = c.oid ORDER BY maptokentype, mapseqno)
-    ) AS definition
+    ) AS definition, 'cfgparser mappings' AS names
 FROM pg_ts_config c
 
 -- # pg_ts_dict
@@ -292,7 +320,7 @@ SELECT tableoid, oid, xmin, dictnamespace AS namespace, dictowner AS owner,
     ROW((SELECT tmplname FROM pg_ts_template WHERE oid = dicttemplate), translate(dictinitoption, '''', '')) AS definition,
     CASE WHEN oid IN (SELECT objid FROM members) THEN format(
         'UPDATE pg_ts_dict SET dictinitoption = %L WHERE oid = %L::regdictionary', dictinitoption, oid::regdictionary)
-    END AS repair
+    END AS repair, 'dicttemplate dictinitoption' AS names
 FROM pg_ts_dict
 
 -- # pg_ts_parser
@@ -304,17 +332,18 @@ SELECT tableoid, oid, xmin, tmplnamespace AS namespace, ROW(tmplinit, tmpllexize
 
 -- # pg_foreign_data_wrapper
 SELECT tableoid, oid, xmin, fdwowner AS owner, coalesce(fdwacl, acldefault('F', fdwowner)) AS acl,
-    ROW(fdwhandler::regproc, fdwvalidator::regproc) AS definition, ARRAY(SELECT unnest(fdwoptions) ORDER BY 1) AS literal
+    ROW(fdwhandler::regproc, fdwvalidator::regproc) AS definition, ARRAY(SELECT unnest(fdwoptions) ORDER BY 1) AS literal,
+    'fdwhandler fdwvalidator;options' AS names
 FROM pg_foreign_data_wrapper
 
 -- # pg_foreign_server
 SELECT tableoid, oid, xmin, srvowner AS owner, coalesce(srvacl, acldefault('S', srvowner)) AS acl,
     ROW((SELECT fdwname FROM pg_foreign_data_wrapper WHERE oid = srvfdw), concat(srvtype), concat(srvversion),
-        ARRAY(SELECT unnest(srvoptions) ORDER BY 1)) AS literal
+        ARRAY(SELECT unnest(srvoptions) ORDER BY 1)) AS literal, ';wrapper, version or options' AS names
 FROM pg_foreign_server
 
 -- # pg_user_mapping
-SELECT tableoid, oid, xmin, ARRAY(SELECT unnest(umoptions) ORDER BY 1) AS literal FROM pg_user_mapping
+SELECT tableoid, oid, xmin, ARRAY(SELECT unnest(umoptions) ORDER BY 1) AS literal, ';options' AS names FROM pg_user_mapping
 
 -- # pg_default_acl
 -- Across 17, an entry can exist only because of MAINTAIN.
@@ -322,7 +351,8 @@ SELECT tableoid, oid, xmin, defaclnamespace AS namespace, defaclrole AS owner, d
 WHERE $1 >= 17 OR defaclnamespace = 0 OR EXISTS (SELECT FROM aclexplode(defaclacl) WHERE privilege_type <> 'MAINTAIN')
 
 -- # pg_event_trigger
-SELECT tableoid, oid, xmin, evtowner AS owner, ROW(evtevent, evtfoid::regproc, evtenabled, evttags) AS definition
+SELECT tableoid, oid, xmin, evtowner AS owner, ROW(evtevent, evtfoid::regproc, evtenabled, evttags) AS definition,
+    'evtevent evtfoid evtenabled evttags' AS names
 FROM pg_event_trigger WHERE evtname !~ '^vmproxy_cutover_'
 
 -- # pg_extension
@@ -344,7 +374,8 @@ FROM pg_seclabel
 
 -- # pg_publication
 SELECT tableoid, oid, xmin, pubowner AS owner,
-    ROW(puballtables, pubinsert, pubupdate, pubdelete, pubtruncate, pubviaroot, pubgencols) AS definition
+    ROW(puballtables, pubinsert, pubupdate, pubdelete, pubtruncate, pubviaroot, pubgencols) AS definition,
+    'puballtables pubinsert pubupdate pubdelete pubtruncate pubviaroot pubgencols' AS names
 FROM pg_publication WHERE pubname <> 'vmproxy_cutover'
 
 -- # pg_publication_rel

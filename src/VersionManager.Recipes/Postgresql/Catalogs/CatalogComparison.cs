@@ -13,9 +13,14 @@ internal sealed class CatalogComparison(ServerPair servers, Database database, s
     // A definition, then its owner, and then its privileges.
     private const int RepairRounds = 3;
 
+    // Printing a view locks its tables. In a deadlock, the source's session gives up long before a client does.
+    private const string YieldToClients = "SET lock_timeout = '100ms'";
+
     private const string Identify = """
         SELECT system_identifier || '.' || oid FROM pg_control_system(), pg_database WHERE datname = current_database()
         """;
+
+    private int LowerMajor => Math.Min(servers.Source.Major, servers.Target.Major);
 
     /// <summary>Whether a comparison has failed because of a client's lock, or an object that was dropped meanwhile.</summary>
     public static bool IsTransient(Exception error) =>
@@ -52,6 +57,25 @@ internal sealed class CatalogComparison(ServerPair servers, Database database, s
 
     /// <param name="versions">The pair of <see cref="CatalogVersion"/> values that were read before.</param>
     public CatalogRecord Compare(string versions) => Run(versions);
+
+    /// <summary>The differences of a trial restore that the copy would have too. Records nothing.</summary>
+    public List<CatalogDifference> CompareTrial(bool isLogical)
+    {
+        using Session source = servers.Source.Open(database.Name);
+        using Session target = servers.Target.Open(copy);
+        source.Execute(YieldToClients);
+        List<CatalogEntry> originals = [],
+            copies = [];
+        Concurrently.Run(
+            () => originals = new CatalogReader(source, LowerMajor, isTarget: false, isStreamed: false).Read(),
+            () => copies = new CatalogReader(target, LowerMajor, isTarget: true, isStreamed: false).Read()
+        );
+        List<Mismatch> found = Mismatch.Find(originals, copies).FindAll(each => each.PredictsDifference(isLogical));
+        return
+        [
+            .. found.Except(Equivalent(source, target, found, isFirst: true)).GroupBy(each => each.Entry.Name).Select(Describe),
+        ];
+    }
 
     private static bool Repair(Session target, IEnumerable<Mismatch> mismatches)
     {
@@ -103,12 +127,10 @@ internal sealed class CatalogComparison(ServerPair servers, Database database, s
         bool isNew = versions is null;
         using Session source = servers.Source.Open(database.Name);
         using Session target = servers.Target.Open(copy);
-        // Printing a view locks its tables. In a deadlock, this session gives up long before a client does.
-        source.Execute("SET lock_timeout = '100ms'");
+        source.Execute(YieldToClients);
         target.Execute(isNew ? File.ReadAllText(Options.SqlFile("catalog-repair")) : "SET lock_timeout = '1s'");
-        int lowerMajor = Math.Min(servers.Source.Major, servers.Target.Major);
-        var originals = new CatalogReader(source, lowerMajor, isTarget: false, !database.IsTemplate);
-        var copies = new CatalogReader(target, lowerMajor, isTarget: true, !database.IsTemplate);
+        var originals = new CatalogReader(source, LowerMajor, isTarget: false, !database.IsTemplate);
+        var copies = new CatalogReader(target, LowerMajor, isTarget: true, !database.IsTemplate);
         (long Version, List<CatalogEntry> Entries) Read(Session session, CatalogReader reader) =>
             (isNew ? new CatalogVersion().Read(() => session) : 0, reader.Read());
 
@@ -128,10 +150,18 @@ internal sealed class CatalogComparison(ServerPair servers, Database database, s
         HashSet<string> harmless = earlier?.Harmless ?? [.. found.Where(each => each.IsInherent).Select(each => each.Token)];
         bool IsOpen(Mismatch mismatch) => !harmless.Contains(mismatch.Token) && !IsDeletedLargeObject(source, mismatch);
         harmless.UnionWith(Equivalent(source, target, found.Where(IsOpen), earlier is null).Select(each => each.Token));
+        CatalogDifference Judge(CatalogDifference difference) =>
+            difference with
+            {
+                Recurs = isNew || earlier?.Differences.Exists(each => each.Recurs && each.Token == difference.Token) == true,
+            };
         var record = new CatalogRecord(
             versions ?? CatalogRecord.Pair($"{from.Version}", $"{to.Version}"),
             harmless,
-            [.. found.Where(IsOpen).GroupBy(each => each.Entry.Name).Select(Describe), .. isNew ? [] : TemplateRows()],
+            [
+                .. found.Where(IsOpen).GroupBy(each => each.Entry.Name).Select(Describe).Select(Judge),
+                .. isNew ? [] : TemplateRows(),
+            ],
             [
                 .. originals
                     .UnknownCatalogs()

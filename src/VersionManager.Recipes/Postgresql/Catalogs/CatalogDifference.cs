@@ -9,16 +9,20 @@ namespace VersionManager.Recipes.Postgresql.Catalogs;
 /// <param name="Token">Changes with its value on either server.</param>
 internal sealed record CatalogDifference(string Name, string Subject, string Token)
 {
+    /// <summary>Whether the copy had it from the start, so that another copy would have it too.</summary>
+    public bool Recurs { get; init; }
+
     public static Evidence AddTo(Evidence evidence, IEnumerable<CatalogDifference> differences, Options options)
     {
-        ILookup<bool, string> names = differences.ToLookup(each => each.IsAccepted(options), each => each.Name);
+        ILookup<bool, CatalogDifference> byAccepted = differences.ToLookup(each => each.IsAccepted(options));
         return evidence with
         {
-            Differences = [.. evidence.Differences, .. names[false]],
+            Differences = [.. evidence.Differences, .. byAccepted[false].Select(each => each.Name)],
+            Recurring = [.. evidence.Recurring, .. byAccepted[false].Where(each => each.Recurs).Select(each => each.Name)],
             NotCompared =
             [
                 .. evidence.NotCompared,
-                .. names[true].Select(name => $"{name}: it differs, and POSTGRES_ACCEPT_CHANGES names it"),
+                .. byAccepted[true].Select(each => $"{each.Name}: it differs, and POSTGRES_ACCEPT_CHANGES names it"),
             ],
         };
     }

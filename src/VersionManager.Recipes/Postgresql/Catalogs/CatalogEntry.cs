@@ -36,6 +36,12 @@ internal sealed record CatalogEntry(string Name, string Part = "")
     /// <summary>A hash, because a definition can hold a password.</summary>
     public string Definition { get; init; } = "";
 
+    /// <summary>The part of the definition that messages may show, as the text of a row or an array.</summary>
+    public string Properties { get; init; } = "";
+
+    /// <summary>The names of that row's fields, and after a semicolon a name for the rest of the definition.</summary>
+    public string PropertyNames { get; init; } = "";
+
     /// <summary>Statements with its expressions, which each version prints in its own way.</summary>
     public string Expression { get; init; } = "";
 

@@ -68,6 +68,8 @@ internal sealed partial class CatalogReader(Session session, int lowerMajor, boo
             Privileges = Raw(13),
             Comment = Raw(14),
             Repair = Raw(15),
+            Properties = Raw(16),
+            PropertyNames = row.GetString(17),
         };
     }
 

@@ -53,18 +53,39 @@ internal sealed record Mismatch(CatalogEntry? Source, CatalogEntry? Target, Aspe
     public string Detail =>
         this switch
         {
+            { Entry.Part: not "", Changes: [_, ..] changes } => $"{RawText.Decode(Entry.Part)}: {string.Join(", ", changes)}",
             { Entry.Part: not "" } => RawText.Decode(Entry.Part),
+            { Changes: [_, ..] changes } => string.Join(", ", changes),
             { Source: null, Entry.IsBuiltIn: false } when !IsOfColumn => "only in the copy",
             { Target: null, Entry.IsBuiltIn: false } when !IsOfColumn => "missing",
             { IsOfDefinition: true, IsOfColumn: true } => "privileges or comment",
-            { IsOfDefinition: true } => "definition",
+            { Aspect: Aspect.Definition } when Entry.PropertyNames.Split(';') is [_, string rest] => rest,
             _ => $"{Aspect}".ToLowerInvariant(),
         };
+
+    private List<PropertyChange> Changes =>
+        (Aspect, Source, Target) switch
+        {
+            (Aspect.Definition, { } source, { } target) => PropertyChange.Find(source, target),
+            (Aspect.Owner, { } source, { } target) => [new("owner", source.Owner, target.Owner)],
+            _ => [],
+        };
+
+    // A trial restores no privileges, large objects or tablespaces.
+    private bool IsOmittedByTrial =>
+        (IsOfColumn && Entry.Part == "")
+        || Entry.Name.Split(' ') is ["default", "acl", ..] or ["large", "object", _]
+        || Changes is [{ Name: "tablespace" }];
 
     private bool IsOfDefinition => Aspect is Aspect.Definition or Aspect.Expression;
 
     // A column has an entry only if it has privileges or a comment.
     private bool IsOfColumn => !Entry.Address.EndsWith(" 0", StringComparison.Ordinal);
+
+    /// <summary>Whether this mismatch of a trial restore would also remain in the copy.</summary>
+    /// <param name="isLogical">Unlike a dump, pg_upgrade copies the members of extensions.</param>
+    public bool PredictsDifference(bool isLogical) =>
+        IsOfDefinition && !IsInherent && !IsRepairable && !IsOmittedByTrial && (isLogical || Entry.Extension.Name == "");
 
     public static List<Mismatch> Find(List<CatalogEntry> source, List<CatalogEntry> target)
     {

@@ -72,7 +72,7 @@ internal sealed class HeldCopy(ServerPair servers)
             };
         Verifier.Report(servers.Hook, evidence);
         if (evidence.Differences.Count > 0)
-            servers.Hook.Readiness(false, new DifferenceException(evidence.Differences).Message);
+            servers.Hook.Readiness(false, new DifferenceException(evidence).Message);
         else
             servers.Hook.Readiness(true, $"Version {servers.Cutover.To} follows.", lag);
     }

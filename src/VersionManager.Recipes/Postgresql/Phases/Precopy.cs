@@ -202,7 +202,7 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
                 return true;
             }
         );
-        evidence = CatalogDifference.AddTo(evidence, shared, servers.Options);
+        evidence = CatalogDifference.AddTo(evidence, shared.Select(each => each with { Recurs = isNew }), servers.Options);
         // A change of the source is the better explanation.
         if (evidence.Differences.Count > 0)
             plan.Baseline.AssertUnchanged(servers.Source, source);

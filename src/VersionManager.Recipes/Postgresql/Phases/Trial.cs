@@ -1,19 +1,26 @@
 using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Verifying;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
 
-/// <summary>Finds definitions that the target rejects, by restoring them there and dropping them again.</summary>
+/// <summary>Finds definitions that the target rejects or changes, by restoring them there and dropping them again.</summary>
 /// <param name="servers">The source and the target.</param>
 /// <param name="isLogical">Whether the copy will be a dump and restore.</param>
 /// <param name="hostFolder">A private folder if the target runs on the host; null in a guest.</param>
 internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFolder = null)
 {
+    public static readonly Rule DefinitionChanges = Rule.Refusal(
+        "A copy in version {version} would differ in {objects}.",
+        "Change the definition in the source, or name the object or its table in POSTGRES_ACCEPT_CHANGES."
+    );
+
     // The check hook may take five minutes.
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private readonly long _started = Stopwatch.GetTimestamp();
@@ -30,7 +37,7 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         return _target.Value<bool>(IsBusy, servers.Cutover.IsForward);
     }
 
-    /// <param name="except">The names of databases to leave out.</param>
+    /// <param name="except">The databases of which only the settings, libraries and privileges on the catalog are tried.</param>
     public void Run(IEnumerable<string> except)
     {
         Tool discard = _target.Psql().Scripts("discard");
@@ -38,7 +45,7 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         try
         {
             TryRoles();
-            servers.Source.Databases().FindAll(database => !except.Contains(database.Name)).ForEach(Try);
+            servers.Source.Databases().ForEach(database => Try(database, mayRestore: !except.Contains(database.Name)));
             _hook.Activity = null;
         }
         finally
@@ -46,6 +53,8 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
             discard.Run();
         }
     }
+
+    private static string Checksum(string script) => DatabaseDump.Checksum(new StringReader(script));
 
     private void TryRoles()
     {
@@ -61,29 +70,43 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         }
     }
 
-    private void Try(Database database)
+    private void Try(Database database, bool mayRestore)
     {
         _hook.Activity = $"Reading the definitions in database {database.Name}";
         string[] found = servers.Source.Psql(database.Name).Scripts("export-trial").Run().Split('\n', 2);
         if (found is ["f", ""])
             return;
-        var dump = new DatabaseDump(servers, database);
-        string script =
-            dump.CreationScript($"vmproxy_cutover_trial_{database.Oid}", withTablespace: false)
-            + $"SET synchronous_commit = off;\n\\set ECHO errors\n{found[1]}"
-            + dump.Definitions("--schema-only", "--no-owner", "--no-privileges", "--no-subscriptions", "--no-tablespaces")
-            + (isLogical ? $"\\set ECHO none\n{dump.ExtensionCheck()}" : "");
-
+        string copy = $"vmproxy_cutover_trial_{database.Oid}";
+        string definitions = mayRestore ? ReadDefinitions(database) : "";
         // A role may have added a call of its function since the check, and the restore would run that as a superuser.
-        if (hostFolder is not null && script.Contains("CREATE FUNCTION", StringComparison.Ordinal))
-            return;
+        if (hostFolder is not null && definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal))
+            definitions = "";
+        string script =
+            new DatabaseDump(servers, database).CreationScript(copy, withTablespace: false)
+            + $"SET synchronous_commit = off;\n\\set ECHO errors\n{found[1]}{definitions}";
 
         // A switch runs the check twice.
-        string passed =
-            $"{hostFolder ?? "/tmp"}/postgresql-trial.{_target.Version}.{DatabaseDump.Checksum(new StringReader(script))}";
+        string passed = $"{hostFolder ?? "/tmp"}/postgresql-trial.{_target.Version}.{Checksum(script)}";
         if (File.Exists(passed))
             return;
         _hook.Activity = null;
+        if (Restore(database, script) && (definitions == "" || Compare(database, copy, definitions)))
+            File.WriteAllText(passed, "");
+        else
+            _hook.Report([Setbacks.TrialTimedOut.Of(database.Name)]);
+    }
+
+    private string ReadDefinitions(Database database)
+    {
+        var dump = new DatabaseDump(servers, database);
+        return dump.Definitions("--schema-only", "--no-owner", "--no-privileges", "--no-subscriptions", "--no-tablespaces")
+            + $"\\set ECHO none\n{servers.Source.Psql(database.Name).Scripts("export-foreign-keys").Run()}"
+            + (isLogical ? dump.ExtensionCheck() : "");
+    }
+
+    /// <summary>Returns false if the time has run out.</summary>
+    private bool Restore(Database database, string script)
+    {
         using RunningTool loader = _target.Loader().With("--file=-").Start();
         TimeSpan left = TimeSpan.FromSeconds(Math.Max(1, (Limit - Stopwatch.GetElapsedTime(_started)).TotalSeconds));
         using var timeout = new CancellationTokenSource(left);
@@ -92,15 +115,35 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         {
             loader.Write(script, isLast: true);
             loader.Wait();
-            File.WriteAllText(passed, "");
+            return true;
         }
         catch (HookException) when (timeout.IsCancellationRequested)
         {
-            _hook.Report([Setbacks.TrialTimedOut.Of(database.Name)]);
+            return false;
         }
         catch (HookException error)
         {
             throw new HookException($"{Setbacks.Rejection(_target.Version, database.Name, error.Message)}", error.InnerException);
         }
+    }
+
+    /// <summary>Returns false if a client's DDL has prevented the comparison.</summary>
+    private bool Compare(Database database, string copy, string definitions)
+    {
+        List<CatalogDifference> differences;
+        try
+        {
+            differences = new CatalogComparison(servers, database, copy).CompareTrial(isLogical);
+        }
+        catch (HookException error) when (CatalogComparison.IsTransient(error))
+        {
+            return false;
+        }
+        string[] names = [.. differences.Where(each => !each.IsAccepted(servers.Options)).Select(each => each.Name)];
+        if (names is [])
+            return true;
+        if (Checksum(ReadDefinitions(database)) != Checksum(definitions))
+            return false;
+        throw new HookException($"{DefinitionChanges.Of(_target.Version, DifferenceException.List(names))}");
     }
 }

@@ -79,7 +79,7 @@ internal sealed class Verifier : IDisposable
     {
         Report(hook, evidence);
         if (evidence.Differences.Count > 0)
-            throw new DifferenceException(evidence.Differences);
+            throw new DifferenceException(evidence);
     }
 
     /// <summary>Compares a copy that has caught up. A difference that the pause can repair does not count as one yet.</summary>
