@@ -12,7 +12,7 @@ $script:FullTierClasses = @(
     # Many switches or long waits for few cases.
     'EtcdClusterRecovery', 'EtcdDifferential', 'MariadbReplicas', 'PostgresqlConsumers', 'PostgresqlDefinition'
     'PostgresqlDifferential', 'PostgresqlFullRollback', 'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlSortOrder'
-    'PostgresqlLiveServer', 'PostgresqlStaleVersion', 'PostgresqlStall', 'PostgresqlWeek'
+    'PostgresqlLiveServer', 'PostgresqlRemovedFeature', 'PostgresqlStaleVersion', 'PostgresqlStall', 'PostgresqlWeek'
 )
 
 function Test-FullTierClass {

@@ -114,6 +114,17 @@ public sealed class CopyDecisionTests
         Assert.Equal(id, string.Join(' ', findings.Select(finding => finding.Id ?? "note")));
     }
 
+    [Theory]
+    [InlineData(150018, 160000, true)]
+    [InlineData(140005, 180006, true)]
+    [InlineData(140005, 150018, false)]
+    [InlineData(160000, 180006, false)]
+    public void Findings_Incompatibility_RefusesWhenTheUpgradeCrossesIt(int from, int to, bool isRefused) =>
+        Assert.Equal(
+            isRefused,
+            new CopyDecision(Facts(from, to, Trait.GeneratedChild), CopyMethod.Logical).Findings().Texts(Severity.Refusal) is [_]
+        );
+
     [Fact]
     public void Findings_OldMinorVersion_NamesEachServerOnce()
     {

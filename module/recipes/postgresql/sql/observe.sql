@@ -2,12 +2,21 @@
 -- as-owner.sql.
 \getenv defaults TARGET_EXTENSIONS
 
--- The columns that hold data, with the type beneath an array or a domain.
-CREATE TEMPORARY VIEW stored_columns AS
-SELECT relation, attname, attnum, atttypid, t.typname, format('%s.%I', relation, attname) AS name
-FROM user_relations JOIN pg_attribute ON attrelid = relation AND attnum > 0 JOIN pg_type outermost ON outermost.oid = atttypid
-    JOIN pg_type t ON t.oid = coalesce(nullif(outermost.typbasetype, 0), nullif(outermost.typelem, 0), atttypid)
-WHERE relkind IN ('r', 'm') AND t.oid < 16384;
+-- The columns that hold data, with each built-in type inside of their arrays, domains, ranges and rows.
+CREATE TEMPORARY TABLE stored_columns AS
+WITH RECURSIVE parts (outermost, type) AS (
+    SELECT atttypid, atttypid FROM pg_attribute WHERE attrelid >= 16384 AND attnum > 0
+    UNION
+    SELECT outermost, part FROM parts JOIN pg_type t ON t.oid = type, LATERAL (
+        SELECT CASE typcategory WHEN 'A' THEN typelem END UNION ALL SELECT typbasetype
+        UNION ALL SELECT rngsubtype FROM pg_range WHERE rngtypid = type
+        UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid AND typrelid >= 16384 AND attnum > 0
+    ) inner_types (part) WHERE part <> 0
+)
+SELECT relation, attname, attnum, atttypid, type, typname, typtype, format('%s.%I', relation, attname) AS name
+FROM user_relations JOIN pg_attribute ON attrelid = relation AND attnum > 0 JOIN parts ON outermost = atttypid
+    JOIN pg_type t ON t.oid = type
+WHERE relkind IN ('r', 'm') AND type < 16384 AND typcategory <> 'A' ORDER BY relation, attnum;
 
 CREATE TEMPORARY TABLE handed_out (trait, types, functions) AS VALUES
     ('TransactionId', '{xid,xid8,txid_snapshot,pg_snapshot}'::name[], '\m(txid_current|pg_current_xact_id|pg_current_snapshot)'),
@@ -33,6 +42,8 @@ SELECT trait, bytes, translate(format('%s in database %I', name, current_databas
     SELECT CASE typname WHEN 'aclitem' THEN 'AclColumn' ELSE 'RegColumn' END, 0, name FROM stored_columns
     WHERE typname ~ '^(aclitem|reg(collation|config|dictionary|namespace|oper|operator|proc|procedure))$'
     UNION ALL
+    SELECT 'CatalogRowColumn', 0, name FROM stored_columns WHERE typtype = 'c'
+    UNION ALL
     SELECT 'NullableChild', 0, format('%s.%I', inhrelid::regclass, child.attname)
     FROM pg_inherits JOIN user_relations ON relation = inhrelid AND relkind IN ('r', 'p')
         JOIN pg_attribute parent ON parent.attrelid = inhparent AND parent.attnum > 0 AND parent.attnotnull
@@ -44,19 +55,22 @@ SELECT trait, bytes, translate(format('%s in database %I', name, current_databas
         WHERE (classid, refobjid, deptype) = ('pg_class'::regclass, e.oid, 'e'))
 ) found (trait, bytes, name);
 
--- The type oid also serves for large objects and plain numbers, so the values decide.
+-- For these traits, a sample of the values decides. The type oid also serves for large objects and plain numbers.
 SELECT ARRAY(SELECT relowner FROM pg_temp.foreign_expressions JOIN pg_class ON oid = relation WHERE is_planned)
     AS owners \gset
 CALL pg_temp.prepare_roles(:'owners');
 BEGIN READ ONLY;
-SELECT format($$SELECT 'CatalogOid', 0, %L WHERE 'true' = $$,
+SELECT format($$SELECT %L, 0, %L WHERE 'true' = $$, trait,
         translate(format('%s in database %I', name, current_database()), E'\r\n', '  '))
     || CASE WHEN c.oid IN (SELECT f.relation FROM pg_temp.foreign_expressions f WHERE is_planned)
         THEN format('pg_temp.try_on(%s, %L)', c.oid, query) ELSE '(' || query || ')' END
-FROM stored_columns JOIN pg_class c ON c.oid = relation, format($$SELECT 'true'::text
-    FROM (SELECT %I FROM ONLY %s LIMIT 1000) sample (id)
-    WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = id)
-        AND id IN (SELECT oid FROM pg_class UNION SELECT oid FROM pg_type UNION SELECT oid FROM pg_roles) LIMIT 1$$,
-    attname, relation) query
-WHERE atttypid = 'oid'::regtype AND relispopulated \gexec
+FROM stored_columns JOIN pg_class c ON c.oid = relation JOIN (VALUES
+        ('CatalogOid', 'oid'::regtype, true, $$v >= 16384 AND NOT EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = v)
+            AND v IN (SELECT oid FROM pg_class UNION SELECT oid FROM pg_type UNION SELECT oid FROM pg_roles)$$),
+        ('EmptyLexeme', 'tsvector', NOT :'since_15', $$'' = ANY (tsvector_to_array(v))$$),
+        ('NonAsciiChar', '"char"', NOT :'since_15', 'v::int < 0')
+    ) tests (trait, sampled, applies, condition) ON atttypid = sampled AND applies,
+    format($$SELECT 'true'::text FROM (SELECT %I FROM ONLY %s LIMIT 1000) sample (v) WHERE %s LIMIT 1$$,
+        attname, relation, condition) query
+WHERE relispopulated \gexec
 ROLLBACK;

@@ -5,7 +5,7 @@ using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
-/// <summary>A property of an object that affects how it can be copied. observe.sql and tables.sql print these names.</summary>
+/// <summary>A property of an object that affects how it can be copied. The SQL scripts print these names.</summary>
 internal enum Trait
 {
     /// <summary>A table without a key has a dropped column. A dump does not carry that.</summary>
@@ -23,7 +23,24 @@ internal enum Trait
     IntervalIndex,
     AclColumn,
     RegColumn,
+    CatalogRowColumn,
+    Conversion,
+
+    // KnownBugs says why a later version rejects these.
     NullableChild,
+    RemovedBuiltIn,
+    KeyCollation,
+    PostfixOperator,
+    ArrayFunction,
+    SequenceColumn,
+    IntervalText,
+    EmptyLexeme,
+    NonAsciiChar,
+    GeneratedChild,
+    PartitionIdentity,
+    ForeignKeyCollation,
+    UnloggedReference,
+    NotNullName,
 
     /// <summary>An extension has tables, and the target would create another version of it.</summary>
     ExtensionTables,
@@ -60,10 +77,16 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
         string extensions = target.Value<string>(
             "SELECT json_object_agg(name, default_version)::text FROM pg_available_extensions"
         );
+        bool isUpgrade = servers.Source.Major < servers.Target.Major;
+        string? removed = isUpgrade ? RemovedBuiltIns(source, target) : null;
         // A template's objects matter only to pg_upgrade.
         List<Database> databases = servers.Source.Databases().FindAll(each => servers.Cutover.IsForward || !each.IsTemplate);
         var objects = new List<ObservedObject>[databases.Count];
-        Concurrently.ForEach([.. databases.Index()], 3, each => objects[each.Index] = Read(servers, each.Item, extensions));
+        Concurrently.ForEach(
+            [.. databases.Index()],
+            3,
+            each => objects[each.Index] = Read(servers, each.Item, extensions, removed)
+        );
         const string Version = "SELECT current_setting('server_version_num')::int";
         return new(
             source.Value<int>(Version),
@@ -82,13 +105,32 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
 
     public IEnumerable<ObservedObject> With(Trait? trait) => Objects.Where(found => found.Trait == trait);
 
-    private static List<ObservedObject> Read(ServerPair servers, Database database, string extensions)
+    /// <summary>The source's rows of built-ins.sql that the target lacks, as JSON.</summary>
+    private static string RemovedBuiltIns(Session source, Session target)
     {
-        Tool psql = servers.Source.Psql(database.Name).WithVariable("TARGET_EXTENSIONS", extensions).Set("schema", "pg_temp");
+        string builtIns = File.ReadAllText(Options.SqlFile("built-ins"));
+        return source.Value<string>(
+            $"""
+            SELECT coalesce(json_agg(json_build_object('name', name, 'pattern', pattern)), '[]')::text FROM ({builtIns}) own
+            WHERE key NOT IN (SELECT json_array_elements_text($1::json))
+            """,
+            target.Value<string>($"SELECT json_agg(key)::text FROM ({builtIns}) own")
+        );
+    }
+
+    private static List<ObservedObject> Read(ServerPair servers, Database database, string extensions, string? removed)
+    {
+        Tool psql = servers
+            .Source.Psql(database.Name)
+            .WithVariable("TARGET_EXTENSIONS", extensions)
+            .Set("schema", "pg_temp")
+            .Scripts("tables", "as-owner", "observe");
+        if (removed is not null)
+            psql = psql.WithVariable("REMOVED_BUILT_INS", removed).Scripts("incompatible");
         return
         [
             .. RawText
-                .Decode(psql.Scripts("tables", "as-owner", "observe").Run())
+                .Decode(psql.Run())
                 .Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .Select(line => line.Split('|', 3))
                 .Select(parts => new ObservedObject(

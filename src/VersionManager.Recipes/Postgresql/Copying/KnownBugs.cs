@@ -105,22 +105,69 @@ internal static class KnownBugs
         new("13.13 14.10 15.5 16.1", BugRole.Upgrade, Trait.IntervalIndex, BugAction.Reindex, "no longer merges equal intervals"),
         // An index keeps its merged entries when its server is updated, so this applies to all versions.
         new("", BugRole.Upgrade, Trait.BpcharIndex, BugAction.Reindex, "merged values with different padding before 15.20"),
-        // These two are from the checks of pg_upgrade.
+        // These four are from the checks of pg_upgrade.
         new("16.0", BugRole.Upgrade, Trait.AclColumn, BugAction.AvoidPhysicalCopy, "pg_upgrade refuses the type aclitem"),
         new("", BugRole.Upgrade, Trait.RegColumn, BugAction.AvoidPhysicalCopy, "pg_upgrade refuses most reg* types"),
+        new("", BugRole.Upgrade, Trait.CatalogRowColumn, BugAction.AvoidPhysicalCopy, "pg_upgrade refuses catalogs' row types"),
+        new("14.0", BugRole.Upgrade, Trait.Conversion, BugAction.AvoidPhysicalCopy, "pg_upgrade refuses encoding conversions"),
         // From the notes of 13.22, 14.19, 15.14, 16.10 and 17.6, which only detect it.
-        new(
+        Refused(
             "",
-            BugRole.Upgrade,
             Trait.NullableChild,
-            BugAction.Refuse,
-            "no copy can restore a column that lacks the NOT NULL of its parent table (add that constraint to the column)"
+            "no copy can restore a column that lacks the NOT NULL of its parent table",
+            "add that constraint to the column"
         ),
+        Refused("", Trait.RemovedBuiltIn, "the newer version has removed or changed what is used", "change or drop the object"),
+        Refused(
+            "13.0",
+            Trait.KeyCollation,
+            "a key must have its column's collation since 13",
+            "add the key again without the index"
+        ),
+        Refused("14.0", Trait.PostfixOperator, "14 has removed postfix operators", "call the function, and drop the operator"),
+        Refused(
+            "14.0",
+            Trait.ArrayFunction,
+            "14 has changed the parameters of the array functions",
+            "drop the object, and create it with anycompatiblearray after the switch"
+        ),
+        Refused("14.0", Trait.SequenceColumn, "14 has removed the row types of sequences", "change the column's type"),
+        Refused("15.0", Trait.IntervalText, "the text of an interval is not immutable since 15", "change the expression"),
+        Refused("15.0", Trait.EmptyLexeme, "15 rejects empty lexemes", "remove them with ts_delete"),
+        Refused("15.0", Trait.NonAsciiChar, "15 prints a \"char\" beyond ASCII differently", "change the column's type"),
+        Refused(
+            "16.0",
+            Trait.GeneratedChild,
+            "since 16, an inherited column is generated exactly if its parent is",
+            "run ALTER COLUMN ... DROP EXPRESSION, or detach the table"
+        ),
+        Refused(
+            "17.0",
+            Trait.PartitionIdentity,
+            "a partition cannot have an identity of its own since 17",
+            "run ALTER COLUMN ... DROP IDENTITY"
+        ),
+        Refused(
+            "18.0",
+            Trait.ForeignKeyCollation,
+            "since 18, both sides of a foreign key need the same collation if one is nondeterministic",
+            "change a column's collation"
+        ),
+        Refused(
+            "18.0",
+            Trait.UnloggedReference,
+            "a partitioned table is logged since 18, and cannot reference an unlogged one",
+            "run ALTER TABLE ... SET LOGGED on the referenced table"
+        ),
+        Refused("18.0", Trait.NotNullName, "18 gives that name to the column's NOT NULL", "validate or rename the constraint"),
     ];
 
     /// <summary>Whether recovery can fail or hang on an older minor version's WAL. From later release notes.</summary>
     public static bool CannotReplay(string program, string writer) =>
         program != writer && "14.21 15.16 15.17 15.18 16.12 17.8 17.9 18.2 18.3".Split(' ').Contains(program);
+
+    private static KnownBug Refused(string releases, Trait trait, string cause, string remedy) =>
+        new(releases, BugRole.Upgrade, trait, BugAction.Refuse, $"{cause} ({remedy})");
 
     // Nothing in the catalog shows whether it will strike.
     private static KnownBug Rare(string releases, BugRole role, string effect) =>

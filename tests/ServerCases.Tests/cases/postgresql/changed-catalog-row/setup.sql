@@ -1,0 +1,1 @@
+CREATE TABLE history (id int PRIMARY KEY, saved pg_database[]);

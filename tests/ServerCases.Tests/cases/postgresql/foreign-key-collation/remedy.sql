@@ -1,0 +1,1 @@
+ALTER TABLE posts ALTER author TYPE text COLLATE caseless;

@@ -1,0 +1,2 @@
+CREATE UNLOGGED TABLE sessions (id int PRIMARY KEY);
+CREATE UNLOGGED TABLE visits (session int REFERENCES sessions) PARTITION BY RANGE (session);
