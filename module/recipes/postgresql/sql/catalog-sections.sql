@@ -51,8 +51,8 @@ SELECT tableoid, oid, xmin, oid AS relation, relowner AS owner,
         reloptions, relrowsecurity, relforcerowsecurity, oid::regclass)
         -- The sequence of such a table's identity column would become logged with it.
         WHEN (relkind, relpersistence) = ('S', 'u') THEN format('ALTER SEQUENCE %s SET UNLOGGED', oid::regclass) END AS repair,
-    'relpersistence relkind reloftype relrowsecurity relforcerowsecurity relam tablespace relreplident parents;bounds or
-        options' AS names
+    'relpersistence relkind reloftype relrowsecurity relforcerowsecurity relam tablespace relreplident
+        parents;bounds or options' AS names
 FROM pg_class c WHERE relkind NOT IN ('i', 'I', 'c')
 
 -- # pg_attribute
@@ -229,8 +229,8 @@ SELECT p.tableoid, p.oid, a.xmin, 'functions' AS part, pronamespace AS namespace
         CASE WHEN aggmfinalfn <> 0 THEN (aggmfinalextra, aggmfinalmodify) END, aggsortop::regoperator, aggtranstype::regtype,
         aggtransspace, aggmtranstype::regtype, aggmtransspace) AS definition, ROW(agginitval, aggminitval) AS literal,
     'aggkind aggnumdirectargs aggtransfn aggfinalfn aggcombinefn aggserialfn aggdeserialfn aggmtransfn aggminvtransfn
-        aggmfinalfn aggfinalmodify aggmfinalmodify aggsortop aggtranstype aggtransspace aggmtranstype aggmtransspace;initial
-        value' AS names
+        aggmfinalfn aggfinalmodify aggmfinalmodify aggsortop aggtranstype aggtransspace aggmtranstype
+        aggmtransspace;initial value' AS names
 FROM pg_aggregate a JOIN pg_proc p ON p.oid = aggfnoid
 
 -- # pg_type pg_enum pg_range
