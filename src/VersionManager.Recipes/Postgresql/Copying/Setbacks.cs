@@ -15,7 +15,7 @@ internal static class Setbacks
         "Version {version} holds an unfinished copy, so the check has not tried the definitions there."
     );
     public static readonly Rule TrialTimedOut = Rule.Warning(
-        "There was no time to try every definition in database {name}.",
+        "The check has run out of time, or met DDL, before it had tried every definition in database {name}.",
         "The copy will try them."
     );
     public static readonly Rule PgUpgradeFailed = Rule.Warning(
