@@ -31,7 +31,7 @@ mkdir /var/lib/disk /run/userdb
 echo '{"userName": "roaming", "uid": 61234}' >/run/userdb/roaming.user
 sed -i 's/^passwd:.*/passwd: files systemd/' /etc/nsswitch.conf
 systemctl daemon-reload
-systemctl start mariadb
+systemctl enable --quiet --now mariadb
 '@
         $root = @{ Node = $machine; Command = 'mariadb -N --default-character-set=utf8mb4' }
         $web = @{ Node = $machine; Command = 'runuser -u www-data -- mariadb -N' }

@@ -131,6 +131,8 @@ Context 'with a bind that CONFIG REWRITE has narrowed' {
         $server = Start-HostServer narrowed 6431 'bind *', 'protected-mode no'
         $null = Import-Server $server
         Send-Local $server 'CONFIG SET bind 127.0.0.1', 'CONFIG REWRITE' | Should -Be OK, OK
+        Wait-Until { (Invoke-Host $Machine 'ss -Hltn sport = :6431') -like '*127.0.0.1:6431*' } `
+            -Because "the host's listener has followed the server's"
 
         $null = Export-AppVersion narrowed @On 6>$null
 
