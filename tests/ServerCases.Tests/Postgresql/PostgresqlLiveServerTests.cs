@@ -12,6 +12,22 @@ public sealed class PostgresqlLiveServerTests(LiveServerStory story) : IClassFix
     public void Migrations_RenamesAndLateKeys_AreCarried() => story.AssertLines("older's site", story["newer's site"].Lines);
 
     [Fact]
+    public void LateKey_SentRows_AreHiddenFromOtherRoles() => story.AssertFailed("sent rows", "permission denied");
+
+    [Theory]
+    [InlineData("rule", "a rule that is enabled on replicas")]
+    [InlineData("partition key", "a superuser would run a role's function")]
+    [InlineData("compressed rows", "too many to send")]
+    public void LateKey_SendingWouldBeUnsafe_SucceedsAndWouldEndReplication(string name, string reason) =>
+        story.AssertContains(name, reason);
+
+    [Fact]
+    public void Index_InvalidWhileAnotherIsAdded_IsNotTakenForRenamed() => story.AssertContains("invalid index", "was changed");
+
+    [Fact]
+    public void DropTable_InASnapshotFromBeforeAnAlter_Succeeds() => story.AssertLines("old snapshot", "dropped");
+
+    [Fact]
     public void Follow_LargeObjectAndRefreshedView_NamesThemAndClaimsNoLag() =>
         story.AssertContains(
             "small writes",
@@ -79,11 +95,18 @@ public sealed class LiveServerStory : PostgresqlStory
             CREATE MATERIALIZED VIEW totals AS TABLE orders;
             CREATE UNLOGGED TABLE cache (entry text);
             CREATE TABLE padding (id int PRIMARY KEY, body text);
+            CREATE ROLE app; CREATE SCHEMA own AUTHORIZATION app; SET ROLE app; SET search_path = own;
+            CREATE TABLE ruled (id int PRIMARY KEY, x float8); INSERT INTO ruled VALUES (1);
+            CREATE RULE always AS ON INSERT TO ruled DO ALSO NOTIFY inserted; ALTER TABLE ruled ENABLE ALWAYS RULE always;
+            CREATE FUNCTION half(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 / 2; END';
+            CREATE TABLE parted (id int, x float8) PARTITION BY LIST (half(id));
+            CREATE TABLE part PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1);
             """
         );
         await Application.SwitchAsync("2.0", () => RecordDumpAsync("dump during the upgrade"));
         await Application.FollowUntilAsync();
         await MigrateAsync();
+        await TryMigrationsAsync();
         await PlanRollbacksAsync();
         await CrashAsync();
         await RestartAsync();
@@ -111,6 +134,41 @@ public sealed class LiveServerStory : PostgresqlStory
             """;
         Record("newer's site", await Newer.SqlAsync($"{Rows}; {Names}"));
         Record("older's site", await Older.SqlAsync($"{Rows}; {Names}"));
+    }
+
+    // Each change is rolled back, so that replication goes on.
+    private async Task TryMigrationsAsync()
+    {
+        await RecordSqlAsync("sent rows", "SET ROLE app; TABLE vmproxy_cutover.migrations");
+        await TryAsync("rule", "ALTER TABLE own.ruled DROP CONSTRAINT ruled_pkey; ALTER TABLE own.ruled ADD PRIMARY KEY (id)");
+        await TryAsync("partition key", "ALTER TABLE own.part ADD PRIMARY KEY (id)");
+        await TryAsync(
+            "compressed rows",
+            """
+            CREATE TABLE wide (id int, x float8, body text);
+            INSERT INTO wide SELECT n, n, repeat('x', 10 << 20) FROM generate_series(1, 14) n;
+            SET LOCAL statement_timeout = '60s'; ALTER TABLE wide ADD PRIMARY KEY (id)
+            """
+        );
+        await TryAsync(
+            "invalid index",
+            """
+            CREATE UNIQUE INDEX first ON padding (body);
+            UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'first'::regclass;
+            ALTER TABLE padding ADD CONSTRAINT second UNIQUE (id, body)
+            """
+        );
+        await RecordSqlAsync(
+            "old snapshot",
+            """
+            BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT WHERE false;
+            \! "$POSTGRES_BIN/psql" -Xq -h /tmp/postgresql -c 'ALTER TABLE keyless SET (fillfactor = 90)' postgres
+            DROP TABLE keyless; SELECT 'dropped'; ROLLBACK;
+            """
+        );
+
+        Task TryAsync(string name, string script) =>
+            RecordSqlAsync(name, $"BEGIN; {script}; SELECT vmproxy_cutover.find_change(); ROLLBACK;");
     }
 
     private async Task PlanRollbacksAsync()

@@ -4,7 +4,7 @@ SET search_path = site;
 CREATE TABLE sensors (id int NOT NULL, name text CONSTRAINT named CHECK (name <> ''));
 CREATE TABLE readings (
     id bigint GENERATED ALWAYS AS IDENTITY, sensor int, t float8, price numeric, body json, taken timestamp, span interval,
-    raw bytea, "it's" text[], twice float8 GENERATED ALWAYS AS (t * 2) STORED);
+    raw bytea, fee money DEFAULT 1.5, "it's" text[], twice float8 GENERATED ALWAYS AS (t * 2) STORED);
 INSERT INTO sensors VALUES (1, 'roof');
 INSERT INTO readings (sensor, t, price, body, taken, span, raw, "it's")
 SELECT 1, n / 7.0, 1.50, '{"a": "\\ ''"}', '2020-02-03', '-1 day +2 hours', '\x005c', ARRAY[NULL, '),(', md5(n::text)]

@@ -173,7 +173,10 @@ public sealed class PostgresqlReplicationTests
     [InlineData(140, 130, "it retained 140 MB")]
     [InlineData(0, 90, "the active version's disk had only 90 MB")]
     public void FollowerLimits_WalOrDisk_EndReplication(long retained, long free, string? reason) =>
-        Assert.Equal(reason, FollowerLimits.Decide(retained << 20, 150 << 20, new(free << 20, 480 << 20))?[..(reason?.Length ?? 0)]);
+        Assert.Equal(
+            reason,
+            FollowerLimits.Decide(retained << 20, 150 << 20, new(free << 20, 480 << 20))?[..(reason?.Length ?? 0)]
+        );
 
     private static JsonNode Json(string text) => JsonNode.Parse(text.Replace('\'', '"'))!;
 

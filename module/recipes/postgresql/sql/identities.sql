@@ -32,7 +32,10 @@ $$;
 -- So DROP TABLE leaves the entry, and the event trigger removes it.
 CREATE PROCEDURE vmproxy_cutover.forget_dropped() LANGUAGE sql AS $$
     WITH entries AS (
-        DELETE FROM pg_publication_rel r WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = prrelid) RETURNING tableoid, r.oid
+        -- An old snapshot can still see the table's row in pg_class.
+        DELETE FROM pg_publication_rel r USING pg_publication p
+        WHERE p.oid = prpubid AND pubname = 'vmproxy_cutover' AND pg_relation_filenode(prrelid) IS NULL
+        RETURNING r.tableoid, r.oid
     )
     DELETE FROM pg_depend WHERE (classid, objid) IN (TABLE entries)
 $$;

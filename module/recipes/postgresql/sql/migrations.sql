@@ -97,6 +97,9 @@ BEGIN
         GROUP BY 1, 2 HAVING count(present.id) = 1 AND count(k.id) = 1 ORDER BY kind DESC
     LOOP
         IF renamed.kind = 'index' THEN
+            -- An interrupted DROP INDEX CONCURRENTLY leaves the index, but invalid.
+            CONTINUE WHEN EXISTS (SELECT FROM pg_index JOIN pg_class ON oid = indexrelid
+                WHERE indrelid = renamed.id AND 'index ' || quote_ident(relname) = renamed.old_part);
             INSERT INTO vmproxy_cutover.migrations
             SELECT format('%s (%s)', renamed.id, renamed.old_part), format('ALTER INDEX %s.%s RENAME TO %s',
                 relnamespace::regnamespace, substr(renamed.old_part, 7), substr(renamed.new_part, 7))
@@ -111,28 +114,43 @@ BEGIN
 END $$;
 
 -- Sends the rows that a table got while it could not be replicated, as in a restore, which adds the keys last. The command that
--- adds the key holds the table's lock meanwhile, so the size is limited.
+-- adds the key holds the table's lock meanwhile, and must not reach its own timeout.
 CREATE PROCEDURE vmproxy_cutover.send_rows(id regclass) LANGUAGE plpgsql
-SET datestyle = ISO SET intervalstyle = postgres SET extra_float_digits = 3 SET bytea_output = hex
-SET standard_conforming_strings = on SET max_parallel_workers_per_gather = 0 AS $$
+SET datestyle = ISO SET intervalstyle = postgres SET extra_float_digits = 3 SET bytea_output = hex SET lc_monetary = 'C'
+SET standard_conforming_strings = on AS $$
 DECLARE
+    deadline timestamptz := least(clock_timestamp() + interval '10 s',
+        statement_timestamp() + nullif(current_setting('statement_timeout'), '0')::interval / 2);
     names text;
     literals text;
+    template text;
+    entry text;
+    portion text[] := '{}';
+    bytes bigint := 0;
+    sent bigint := 0;
 BEGIN
-    IF pg_table_size(id) > 128 << 20 THEN
-        RAISE 'its rows were not replicated, and exceed 128 MB';
-    ELSIF EXISTS (SELECT FROM vmproxy_cutover.foreign_code() WHERE coalesce(relation, id::oid) = id::oid) THEN
+    IF EXISTS (SELECT FROM vmproxy_cutover.foreign_code()
+        WHERE coalesce(relation, id::oid) IN (SELECT id::oid UNION SELECT relid::oid FROM pg_partition_ancestors(id)))
+    THEN
         RAISE 'its rows were not replicated, and a superuser would run a role''s function for them';
     END IF;
     SELECT string_agg(quote_ident(attname), ', '), string_agg(format($f$format('%%L', t.%I)$f$, attname), $f$ || ',' || $f$)
     INTO names, literals FROM pg_attribute WHERE attrelid = id AND attnum > 0 AND NOT attisdropped AND attgenerated = '';
-    -- Each statement has about a megabyte.
-    EXECUTE format($f$
-        INSERT INTO vmproxy_cutover.migrations SELECT $1, $2 || string_agg(entry, '),(') || ')'
-        FROM (SELECT entry, sum(octet_length(entry) + 100) OVER (ROWS UNBOUNDED PRECEDING) >> 20 AS portion
-            FROM (SELECT %s AS entry FROM ONLY %s t OFFSET 0) entries) portions
-        GROUP BY portion$f$, literals, id)
-    USING id::text, format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE VALUES (', id, names);
+    template := $f$SET lc_monetary = 'C'; INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE VALUES (%s); RESET lc_monetary$f$;
+    -- The last entry is null. Each statement has about a megabyte.
+    FOR entry IN EXECUTE format('SELECT %s FROM ONLY %s t UNION ALL SELECT NULL', literals, id) LOOP
+        IF entry IS NOT NULL THEN
+            portion := portion || entry;
+            bytes := bytes + octet_length(entry) + 3;
+        END IF;
+        CONTINUE WHEN bytes = sent OR (entry IS NOT NULL AND bytes - sent < 1 << 20);
+        IF bytes > 128 << 20 OR clock_timestamp() > deadline THEN
+            RAISE 'its rows were not replicated, and are too many to send now';
+        END IF;
+        INSERT INTO vmproxy_cutover.migrations VALUES (id, format(template, id, names, array_to_string(portion, '),(')));
+        portion := '{}';
+        sent := bytes;
+    END LOOP;
 END $$;
 
 -- Publishes a table that is new, or that has got a key.
@@ -151,6 +169,10 @@ BEGIN
             OR (SELECT is_added FROM vmproxy_cutover.known_names WHERE (classid, objid) = ('pg_class'::regclass, id)))
     THEN
         EXECUTE format('LOCK ONLY %s', id);
+        -- Unlike replicated changes, the statements below would run such a rule, as a superuser.
+        IF EXISTS (SELECT FROM pg_rewrite WHERE ev_class = id AND ev_enabled IN ('A', 'R')) THEN
+            RAISE 'its rows were not replicated, and it has a rule that is enabled on replicas';
+        END IF;
         INSERT INTO vmproxy_cutover.migrations SELECT id, format('DELETE FROM ONLY %s', id) WHERE NOT is_new;
         IF pg_relation_size(id) > 0 THEN
             CALL vmproxy_cutover.send_rows(id);

@@ -4,3 +4,5 @@ SELECT DISTINCT format('REVOKE ALL ON %s FROM %s', oid::regclass,
     CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END)
 FROM pg_class, aclexplode(relacl) WHERE relnamespace = 'vmproxy_cutover'::regnamespace AND grantee <> relowner \gexec
 GRANT SELECT ON ALL TABLES IN SCHEMA vmproxy_cutover TO PUBLIC;
+-- Migrations can contain any table's rows. hide.sql keeps this table out of dumps.
+SELECT 'REVOKE SELECT ON vmproxy_cutover.migrations FROM PUBLIC' WHERE to_regclass('vmproxy_cutover.migrations') > 0 \gexec

@@ -47,7 +47,10 @@ internal sealed class DatabaseGuard(Options options)
                 else if (ReverseReplication.HasSlots(options) && File.Exists(FollowState.File(options)))
                     Watch();
                 else
+                {
                     Replace(null);
+                    _senders.Forget();
+                }
                 failures = 0;
             }
             catch (Exception error)
@@ -72,7 +75,13 @@ internal sealed class DatabaseGuard(Options options)
         if (_session is null)
             Open([]);
         _senders.Record(_session!);
-        FollowerLimits.Enforce(options, _session!);
+        if (FollowerLimits.FindExcess(options, _session!) is string excess)
+        {
+            // DROP DATABASE must not wait for the checkpoint.
+            Replace(null);
+            FollowerLimits.End(options, excess);
+            return;
+        }
         List<long> wanted = Wanted(_session!);
         foreach (long database in wanted)
             Vacate(database);

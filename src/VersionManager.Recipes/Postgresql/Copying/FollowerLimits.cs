@@ -47,22 +47,29 @@ internal static class FollowerLimits
         // A demoted primary keeps its slots, and nothing advances them.
         if (newer.IsStandby && !Patroni.MayPromote(newer))
             Teardown.DropSlots(newer, Slots);
-        using Session session = newer.Open();
-        Enforce(options, session);
+        string? excess;
+        using (Session session = newer.Open())
+            excess = FindExcess(options, session);
+        if (excess is not null)
+            End(options, excess);
     }
 
-    /// <summary>Drops a primary's slots if a limit is exceeded. The session only reads.</summary>
-    public static void Enforce(Options options, Session session)
+    /// <summary>Which limit a primary's slots exceed, as a clause; null for none.</summary>
+    public static string? FindExcess(Options options, Session session)
     {
         const string Retained = """
             SELECT coalesce(max(pg_current_wal_lsn() - restart_lsn), 0)::bigint FROM pg_replication_slots
             WHERE slot_name ~ $1 AND NOT pg_is_in_recovery() HAVING count(*) > 0
             """;
         long limit = long.TryParse(Files.ReadOrEmpty(WalLimitFile), out long published) ? published : options.RollbackWalBytes;
-        if (session.Query(Retained, row => row.GetInt64(0), Slots) is not [long retained])
-            return;
-        if (Decide(retained, limit, Space(options)) is not string reason)
-            return;
+        return session.Query(Retained, row => row.GetInt64(0), Slots) is [long retained]
+            ? Decide(retained, limit, Space(options))
+            : null;
+    }
+
+    /// <summary>Records the reason, and drops the slots. The follow hook removes the rest.</summary>
+    public static void End(Options options, string reason)
+    {
         Server newer = ServerPair.ConnectToOwn(options);
         // The hook must find the reason once the slots are gone, but a full disk must not keep them.
         try

@@ -22,6 +22,8 @@ internal sealed class SenderStop
         (_senders, _stoppingSince) = (session.Query(Senders, row => row.GetInt32(0), FollowerLimits.Slots), null);
     }
 
+    public void Forget() => _senders = [];
+
     /// <summary>Call this repeatedly while the server stops. A sender whose socket is full needs a second signal.</summary>
     public void Signal()
     {
