@@ -16,6 +16,8 @@ public sealed class MysqlDataExchangeTests : IDisposable
     [InlineData("replaced .. complete complete", "new")]
     [InlineData("replaced replaced installing installing", "new")]
     [InlineData("replaced replaced .. installing", "new")]
+    [InlineData("reverting reverting .. ..", "old")]
+    [InlineData("restoring restoring tmp tmp", "old")]
     public void Recover_AfterACrash_LeavesOneWholeCopy(string folders, string expected)
     {
         foreach ((string folder, string file) in folders.Split(' ').Zip(["old1", "old2", "new1", "new2"]))
@@ -44,5 +46,21 @@ public sealed class MysqlDataExchangeTests : IDisposable
 
         Assert.Equivalent(others, Directory.GetFiles(folder).Select(Path.GetFileName), strict: true);
         Assert.Equivalent(logs, Directory.GetFiles($"{folder}/.vmproxy-replaced").Select(Path.GetFileName), strict: true);
+    }
+
+    [Fact]
+    public void Revert_WithLogsInAnotherFolder_BringsThePreviousOnesBack()
+    {
+        string folder = Directory.CreateDirectory(_state["log"]).FullName;
+        File.WriteAllText($"{folder}/bin.000007", "");
+        StateFolder.Save(_state.Logs, new Dictionary<string, string> { ["log_bin"] = $"{folder}/bin" });
+        var exchange = new DataExchange(_state);
+        Directory.CreateDirectory(exchange.Build);
+        exchange.Install();
+        File.WriteAllText($"{folder}/bin.000001", "");
+
+        exchange.Revert();
+
+        Assert.Equal(["bin.000007"], Directory.GetFiles(folder).Select(Path.GetFileName));
     }
 }

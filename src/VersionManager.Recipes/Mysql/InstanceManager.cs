@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
@@ -20,8 +22,12 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         "Delete it when you no longer need it."
     );
 
-    private readonly Supervisor _supervisor = new(launcher.Start);
+    // Hang up, and the two for users. A supervisor with a stop action does not pass them on.
+    private static readonly int[] OtherSignals = [1, 10, 12];
+
+    private readonly StandingSession _standing = new(options);
     private readonly StateFolder _state = options.State;
+    private volatile Process? _server;
     private Session? _readyLock;
     private Action? _stopComparing;
 
@@ -30,12 +36,16 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
 
     private Server Own => options.Server with { IsPooled = true };
 
+    private Supervisor Supervisor => field ??= new(() => _server = launcher.Start(), Stop);
+
     public int Run()
     {
         Files.Delete(_state.Control);
         launcher.Prepare();
-        return _supervisor.Run(() =>
+        PosixSignalRegistration[] signals = [.. OtherSignals.Select(Forward)];
+        int status = Supervisor.Run(() =>
         {
+            new FollowerGuard(options, _standing).Start();
             // Not on this thread, which must notice if the server exits.
             var started = Task.Run(AwaitStart);
             started.ContinueWith(_ => HostDialect.For(options.Dialect).CompleteImport(options), TaskScheduler.Default);
@@ -50,11 +60,31 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
                 _state.Control
             );
         });
+        Array.ForEach(signals, signal => signal.Dispose());
+        return status;
+    }
+
+    private PosixSignalRegistration Forward(int signal) =>
+        PosixSignalRegistration.Create(
+            (PosixSignal)signal,
+            _ =>
+            {
+                if (_server is { HasExited: false } server)
+                    Libc.Kill(server.Id, signal);
+            }
+        );
+
+    // The server gets its signal even if it does not respond.
+    private void Stop(Process server)
+    {
+        Task.WaitAny([Task.Run(() => _standing.Use(ServerThread.DisconnectReaders))], TimeSpan.FromSeconds(2));
+        Libc.Kill(server.Id, Libc.Terminate);
     }
 
     private void AwaitStart()
     {
         Launcher.AwaitReady(Own);
+        _standing.Begin();
         using (Session server = options.Server.Open())
             MemoryTables.Open(server, isPrimary: !File.Exists(_state.Fence) && !Channel.ToPrimary(server).Exists);
         Use(server => Settings.RecordStart(_state, server));
@@ -66,12 +96,15 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         using var servers = new ServerPair(hook, isPooled: true);
         Action action = command switch
         {
-            "activate" => () => Use(Activate),
+            "activate" => Activate,
             "deactivate" => () => Use(server => Fence.Raise(_state, server)),
             "verify" => new FinalCopy(servers, killed).Verify,
             "cleanup" => Cleanup,
             ManagerCommands.Assign => () => Use(server => Fence.Raise(_state, server, RoleIn(hook))),
             ManagerCommands.Rebuild => () => Rebuild(hook, killed),
+            ManagerCommands.KeepCopy => KeepCopy,
+            ManagerCommands.RevertCopy => RevertCopy,
+            ManagerCommands.RestoreAccount => _standing.RestoreAccount,
             ManagerCommands.Restart => () => WhileStopped(() => { }),
             ManagerCommands.ReserveLog => () => Use(server => new LogNumbers(_state, server).Reserve(LogNumberIn(hook))),
             ManagerCommands.TakeOverFiles => () => Use(server => TakeOverFiles(server, hook)),
@@ -95,12 +128,30 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
 
     private static bool HasData(Session server) => server.Executed != "" || server.Rows(Catalog.UserTables).Count > 0;
 
-    // A later version that starts on an emptied folder does not know yet that it is the active one.
-    private void Activate(Session server)
+    private void Activate()
     {
+        RevertCopy();
+        using Session server = Own.Open();
+        // A later version that starts on an emptied folder does not know yet that it is the active one.
         bool awaitsCopy = new Lineage(_state).AwaitsCopy && options.Hook["VM_SHADOW"] is null;
         StartRules.NoData.When(awaitsCopy && !HasData(server), _state.Data).Require();
         Fence.Lift(_state, server);
+    }
+
+    private void KeepCopy()
+    {
+        File.Delete(_state.Unverified);
+        Files.Sync(_state.Data);
+        LogNumbers.KeepUpTo(_state, 0);
+    }
+
+    private void RevertCopy()
+    {
+        var exchange = new DataExchange(_state);
+        if (exchange.CanRevert)
+            WhileStopped(exchange.Revert);
+        else if (File.Exists(_state.Unverified))
+            KeepCopy();
     }
 
     private void TakeOverFiles(Session server, Hook request)
@@ -144,6 +195,8 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
 
     private void Rebuild(Hook request, CancellationToken killed)
     {
+        // The next exchange would delete the verified data.
+        RevertCopy();
         var exchange = new DataExchange(_state);
         using var servers = new ServerPair(request);
         bool hasData = false;
@@ -159,10 +212,13 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
             File.WriteAllText(new StateFolder(exchange.Build).Lineage, request.Require(ManagerCommands.Lineage));
             if (servers.Cutover.IsForward)
                 Certificates.Copy(servers.SourceState.Data, exchange.Build);
+            if (hasData && request[ManagerCommands.AwaitsVerdict] is not null)
+                File.WriteAllText(new StateFolder(exchange.Build).Unverified, "");
             servers.Dispose();
             killed.ThrowIfCancellationRequested();
             WhileStopped(exchange.Install);
-            LogNumbers.KeepUpTo(_state, 0);
+            if (!exchange.CanRevert)
+                KeepCopy();
         }
         finally
         {
@@ -200,7 +256,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         File.WriteAllText(MaintenanceFile, "");
         try
         {
-            _supervisor.WhileStopped(server => Libc.Kill(server.Id, Libc.Terminate), action);
+            Supervisor.WhileStopped(server => Libc.Kill(server.Id, Libc.Terminate), action);
             AwaitStart();
         }
         finally

@@ -48,7 +48,14 @@ internal sealed class MysqlRecipe : Recipe
     {
         if (File.Exists(InstanceManager.MaintenanceFile))
             return;
-        options.Server.Open().Dispose();
+        HookException? failure = options.Server.TryLogIn();
+        if (Server.IsDenial(failure))
+        {
+            options.State.Send(ManagerCommands.RestoreAccount, options.Hook);
+            failure = options.Server.TryLogIn();
+        }
+        if (failure is not null)
+            throw failure;
         Waiting.Until(
             () => File.Exists(options.State.Started),
             TimeSpan.FromSeconds(5),

@@ -1,5 +1,17 @@
 namespace VersionManager.ServerCases.Mysql;
 
+/// <summary>What happens to the servers on one day of a week.</summary>
+public enum Incident
+{
+    FullDisk,
+    FrozenFollower,
+    BusyFollower,
+    Restart,
+    Crash,
+    Rebuild,
+    Dump,
+}
+
 /// <summary>What one application does in the week after a switch. Its schema and its account have the same name.</summary>
 public sealed class OrdinaryWeek
 {
@@ -7,11 +19,13 @@ public sealed class OrdinaryWeek
 
     private readonly Random _random;
     private readonly Chore[] _chores = Enum.GetValues<Chore>();
+    private readonly Incident[] _incidents = Enum.GetValues<Incident>();
 
     public OrdinaryWeek(int seed)
     {
         (Name, _random) = ($"week{seed}", new(seed));
         _random.Shuffle(_chores);
+        new Random(~seed).Shuffle(_incidents);
     }
 
     private enum Chore
@@ -40,6 +54,10 @@ public sealed class OrdinaryWeek
             GRANT EXECUTE ON PROCEDURE total TO {Name}@localhost;
 
             """;
+
+    public string Read => $"SELECT * FROM {Name}.orders ORDER BY id; SELECT * FROM {Name}.visits ORDER BY id;\n";
+
+    public Incident IncidentOn(int day) => _incidents[day];
 
     /// <summary>Whether the day begins with restoring a dump of the schema.</summary>
     public bool Restores(int day) => _chores[day] == Chore.Restore;

@@ -13,6 +13,9 @@ internal sealed record FullCopy(string Reason, string? Obstacle, long Bytes, lon
 {
     /// <summary>For MariaDB: the tables outside InnoDB, and how long the copy may lock them.</summary>
     public (List<string> Tables, int Seconds)? Lock { get; init; }
+
+    /// <summary>The bytes that must stay free.</summary>
+    public long Reserve { get; init; } = PhysicalCopy.Reserve;
 }
 
 /// <summary>How the target gets the data: by replication, unless there is a full copy.</summary>
@@ -44,6 +47,9 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
         "MYSQL_LOCK_SECONDS sets that limit."
     );
 
+    /// <summary>Of an upgrade.</summary>
+    public FollowFacts? Following { get; init; }
+
     public CopyMethod Method =>
         Copy switch
         {
@@ -58,13 +64,16 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
         FullCopy? copy = reason is null ? null : ObserveFullCopy(servers, reason);
         // The way back is a logical copy whenever replication has broken.
         bool hasLimits = copy?.Obstacle is not null || servers.Cutover.IsForward;
-        return new(servers.Target.Name, hasLimits ? LogicalLimits.Observe(servers) : null, copy, servers.Cutover.IsForward);
+        return new(servers.Target.Name, hasLimits ? LogicalLimits.Observe(servers) : null, copy, servers.Cutover.IsForward)
+        {
+            Following = servers.Cutover.IsForward ? FollowFacts.Observe(servers, copy?.Bytes ?? 0) : null,
+        };
     }
 
     public List<Finding> Check()
     {
         string[] limits = Limits?.Describe() ?? [];
-        List<Finding> findings = [.. OlderRecipeLacksDefiners.IfAny(Limits?.NeedDefiners ?? [])];
+        List<Finding> findings = [.. OlderRecipeLacksDefiners.IfAny(Limits?.NeedDefiners ?? []), .. Following?.Check() ?? []];
         if (Copy?.Obstacle is not string obstacle)
             findings.AddRange(limits.Select(limit => RollbackCannotCopy.Of(limit)));
         else if (limits is not [])
@@ -73,8 +82,8 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
             findings.Add(CopyIsLogical.Of(obstacle));
         if (Copy?.Lock is var (tables, seconds))
             findings.AddRange(CopyLocksTables.IfAny(tables, seconds));
-        if (Copy is not null && Copy.FreeBytes < Copy.Bytes + PhysicalCopy.Reserve)
-            findings.Add(NoSpaceForCopy.Of(TargetName, CopyMeter.Size(Copy.Bytes + PhysicalCopy.Reserve)));
+        if (Copy is not null && Copy.FreeBytes < Copy.Bytes + Copy.Reserve)
+            findings.Add(NoSpaceForCopy.Of(TargetName, CopyMeter.Size(Copy.Bytes + Copy.Reserve)));
         return findings;
     }
 
@@ -83,13 +92,17 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
             .. DescribeCopy().Select(text => Finding.Fact(PlanTopic.Copy, text)),
             Finding.Fact(PlanTopic.Pause, "The last writes are applied and compared, and auto-increment values are copied."),
             Finding.Fact(PlanTopic.Clients, "All clients are disconnected, also those on the socket."),
-            Finding.Fact(
-                PlanTopic.Rollback,
-                IsForward
-                    ? "The old version follows the new one, so a rollback only catches up."
-                    : "The newer version keeps its data, but does not follow."
-            ),
+            Finding.Fact(PlanTopic.Rollback, DescribeRollback()),
         ];
+
+    private string DescribeRollback()
+    {
+        if (!IsForward)
+            return "The newer version keeps its data, but does not follow.";
+        return Following?.Check() is [_, ..]
+            ? "A rollback will not be quick, or will be refused: see the warnings."
+            : "The old version follows the new one, so a rollback only catches up.";
+    }
 
     private static FullCopy ObserveFullCopy(ServerPair servers, string reason)
     {
@@ -101,6 +114,10 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
             + (servers.Cutover.IsForward ? 0 : new DataExchange(servers.TargetState).BuiltBytes);
         return new(reason, obstacle, obstacle is null ? physical.Size : Catalog.Size(servers.Source), free)
         {
+            Reserve = Math.Max(
+                PhysicalCopy.Reserve,
+                servers.Cutover.IsForward ? 0 : FollowerSpace.Of(servers.TargetState.Data).Reserve
+            ),
             Lock = servers.Dialect.LockedEngines is []
                 ? null
                 : (servers.Source.Column(WithoutSnapshots), Options.LockSeconds.Number(servers.Hook)),
@@ -115,7 +132,7 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
         {
             { Obstacle: null, Lock.Seconds: int seconds } => $"At the end, commits wait briefly, {seconds} s at most.",
             { Obstacle: null } => "Writes and schema changes continue meanwhile.",
-            { Lock: null } => "Events, schema changes and grants wait until the copy ends.",
+            { Lock: null } when IsForward => "Events, schema changes and grants wait until the copy ends.",
             _ => "A schema change can make the copy fail.",
         };
         string how = Copy.Obstacle is null ? "as files" : "row by row";

@@ -23,7 +23,8 @@ internal sealed record VersionFacts(
     bool MapsCollations = false
 )
 {
-    private const string Plugins = "SELECT plugin_name FROM information_schema.plugins WHERE plugin_status = 'ACTIVE'";
+    public const string Plugins = "SELECT plugin_name FROM information_schema.plugins WHERE plugin_status = 'ACTIVE'";
+    public const string AddedPlugins = $"{Plugins} AND plugin_library <> 'mysql_clone.so'";
     private const string Keywords = "SELECT word FROM information_schema.keywords";
     private const string ByColumn =
         $"SELECT DISTINCT {Catalog.TableName} FROM information_schema.columns "
@@ -76,7 +77,7 @@ internal sealed record VersionFacts(
             to,
             isForward,
             [.. target.Column(Plugins), .. source.Column("SELECT name FROM mysql.plugin")],
-            source.Column($"{Plugins} AND plugin_library <> 'mysql_clone.so'"),
+            source.Column(AddedPlugins),
             [
                 .. source
                     .Rows("SELECT CONCAT(user, '@', host), plugin FROM mysql.user WHERE plugin <> ''")

@@ -27,8 +27,8 @@ internal sealed class MysqlLogicalCopy(Options options, Hook request, Server fro
         CopyTables($"{Catalog.SystemTables} AND table_name = 'user'", meter);
         string triggers = DumpTriggers();
         ColumnProbe.AssertEqual(From, Target);
-        // A slow copy in the background must not hold up events and migrations. It fails if they rewrite a table.
-        if (new Cutover(Request).IsRebuild)
+        // The way back must not hold up events and migrations. It fails if they rewrite a table.
+        if (!new Cutover(Request).IsForward)
         {
             Source.Execute("UNLOCK INSTANCE");
             AfterTable = "ROLLBACK TO s";

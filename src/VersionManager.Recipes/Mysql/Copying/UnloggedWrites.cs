@@ -36,20 +36,21 @@ internal sealed class UnloggedWrites(ServerPair servers)
     }
 
     /// <summary>Why the versions may differ, or null.</summary>
-    public string? Find()
-    {
-        if (_isIgnored)
-            return null;
-        // A server forgets its statistics when it restarts.
-        if (
-            servers.Source.Value($"{LastUse} AND NOT {servers.Dialect.IsOwnDigest}") is var time
-            && Seconds(time) > Stored("unlogged")
-        )
-            Files.Replace(_state["unlogged"], time);
-        return Stored("unlogged") > Stored("copied")
+    public string? Find() =>
+        !_isIgnored && HaveOccurred()
             ? "A client has set sql_log_bin since the last full copy began, so replication may have missed its writes. "
                 + "If it changed nothing that you need, set MYSQL_IGNORE_UNLOGGED to yes."
             : null;
+
+    /// <summary>Whether a client has set sql_log_bin since the last full copy began, even if that is to be ignored.</summary>
+    public bool HaveOccurred()
+    {
+        // A server forgets its statistics when it restarts.
+        string time = servers.Source.Value($"{LastUse} AND NOT {servers.Dialect.IsOwnDigest}");
+        // What the operator has chosen to ignore must not force a copy once the option is removed.
+        if (!_isIgnored && Seconds(time) > Stored("unlogged"))
+            Files.Replace(_state["unlogged"], time);
+        return Math.Max(Seconds(time), Stored("unlogged")) > Stored("copied");
     }
 
     private static decimal Seconds(string text) => text == "" ? 0 : decimal.Parse(text, CultureInfo.InvariantCulture);

@@ -19,7 +19,7 @@ internal sealed class DataExchange(StateFolder state)
 
     /// <summary>Whether a copy is being built or installed, or the server has yet to start.</summary>
     public bool IsUnderWay =>
-        new[] { Build, state["complete"], state["installing"] }.Any(Directory.Exists) || !File.Exists(state.Started);
+        new[] { Build, state["complete"], state["reverting"], state["restoring"], state["installing"] }.Any(Directory.Exists) || !File.Exists(state.Started);
 
     /// <summary>The size of the incomplete copy so far.</summary>
     public long BuiltBytes =>
@@ -53,6 +53,16 @@ internal sealed class DataExchange(StateFolder state)
         Recover();
     }
 
+    /// <summary>Whether the data is a copy that awaits its comparison, and the previous data is still there.</summary>
+    public bool CanRevert => File.Exists(state.Unverified) && Directory.Exists(Replaced);
+
+    /// <summary>Deletes the data, and puts the previous data back.</summary>
+    public void Revert()
+    {
+        Files.MoveFolder(Replaced, state["reverting"]);
+        Recover();
+    }
+
     public void Discard()
     {
         Files.DeleteFolder(Scratch);
@@ -73,11 +83,29 @@ internal sealed class DataExchange(StateFolder state)
             }
             Files.MoveFolder(state["complete"], state["installing"]);
         }
+        ContinueRevert();
         if (!Directory.Exists(state["installing"]))
             return;
         Move(Directory.GetFileSystemEntries(state["installing"]), state.Data);
         Directory.Delete(state["installing"]);
         Files.Sync(state[""]);
+    }
+
+    private void ContinueRevert()
+    {
+        if (Directory.Exists(state["reverting"]))
+        {
+            Array.ForEach([.. Entries.Where(Directory.Exists)], Files.DeleteFolder);
+            Array.ForEach([.. Entries, .. Logs.SelectMany(FilesOf)], Files.Delete);
+            foreach (string folder in Logs.Select(log => Path.GetDirectoryName(log)!).Append(state.Data))
+                Files.Sync(folder);
+            Files.MoveFolder(state["reverting"], state["restoring"]);
+        }
+        if (!Directory.Exists(state["restoring"]))
+            return;
+        foreach (string folder in Logs.Select(ReplacedBeside).Where(Directory.Exists))
+            Move(Directory.GetFiles(folder), Path.GetDirectoryName(folder)!);
+        Files.MoveFolder(state["restoring"], state["installing"]);
     }
 
     private static string[] FilesOf(string log) =>

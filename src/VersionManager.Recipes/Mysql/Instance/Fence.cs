@@ -1,4 +1,3 @@
-using MySqlConnector;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
 
@@ -63,6 +62,6 @@ internal static class Fence
                 AND command NOT IN ('Daemon', 'Killed', 'Binlog Dump', 'Binlog Dump GTID')
             """;
         foreach (string id in server.Column(Clients))
-            server.TryExecute(MySqlErrorCode.NoSuchThread, $"{server.Dialect.Kill} {id}");
+            server.Kill(id);
     }
 }

@@ -12,6 +12,11 @@ namespace VersionManager.Recipes.Mysql.Phases;
 /// <summary>The check hook: names what cannot be copied, and what will change.</summary>
 internal sealed class Check(ServerPair servers)
 {
+    public static readonly Rule TargetFrozen = Rule.Refusal(
+        "Version {version} has not responded for {seconds} s.",
+        "If it stays frozen, restart it."
+    );
+
     public Decision Run(CopyHistory history)
     {
         DateTime started = File.GetLastWriteTimeUtc(servers.TargetState.Started);
@@ -36,18 +41,16 @@ internal sealed class Check(ServerPair servers)
             );
     }
 
-    private Decision Decide(CopyHistory history)
+    /// <summary>The part of the check that the follow hook repeats. It reads no table's rows.</summary>
+    public SwitchFacts Inspect(CopyHistory history)
     {
         Hook hook = servers.Hook;
-        StartRules.CheckKinds(servers.Source.Dialect, servers.Target.Dialect).Require();
         // An invalid value must not wait for the phase that uses it.
         Options.ConvertJson.Text(hook);
         Options.CopyMethod.Text(hook);
         int seconds = Options.LockSeconds.Number(hook);
         Options.CopyRate.Number(hook);
         Options.VerifyRate.Number(hook);
-        // At once, so that it precedes every query that opens a view.
-        hook.Report(InvokerViews.Check(InvokerViews.FindFunctions(servers.Source)));
         List<Finding> findings =
         [
             .. ServerFacts.Observe(servers.Source, isSource: true, EngineConversion.IsAllowed(servers) ? seconds : null).Check(),
@@ -58,18 +61,41 @@ internal sealed class Check(ServerPair servers)
             .. StoredPrograms.Check(servers),
             .. LogNumbers.Check(servers.TargetTakesOverFiles),
         ];
-        // The other checks need the binary log, the Performance Schema, and GTIDs that both servers can read.
-        if (findings.Exists(finding => finding.Id == ServerFacts.RequiredSettings.Id || finding.Id == VersionFacts.TaggedGtid.Id))
-            findings.Require();
+        if (findings.Exists(PreventsOtherChecks))
+            return new(findings);
         findings.AddRange(SettingFacts.Observe(servers).Check(servers.Source.Column("SELECT name FROM mysql.plugin")));
         findings.AddRange(BackupFacts.Observe(servers)?.Check() ?? []);
-        var copy = CopyFacts.Observe(servers, FindReasonToCopy(history));
+        string? reason = FindReasonToCopy(history);
+        if (servers.Cutover.IsForward || history.Copied is not null)
+            return new(findings, reason);
+        findings.AddRange(new FollowerDisk(servers).Check(catchesUp: reason is null));
+        return new(findings, reason, reason is null ? SwitchFacts.FindDelay(servers) : null);
+    }
+
+    private Decision Decide(CopyHistory history)
+    {
+        Hook hook = servers.Hook;
+        if (!servers.Cutover.IsForward)
+            TargetFrozen.When(servers.TargetServer.IsFrozen(), servers.Cutover.To, Server.FrozenSeconds).Require();
+        servers.RepairAccounts();
+        StartRules.CheckKinds(servers.Source.Dialect, servers.Target.Dialect).Require();
+        // At once, so that it precedes every query that opens a view.
+        hook.Report(InvokerViews.Check(InvokerViews.FindFunctions(servers.Source)));
+        SwitchFacts facts = Inspect(history);
+        List<Finding> findings = [.. facts.Check()];
+        if (findings.Exists(PreventsOtherChecks))
+            findings.Require();
+        var copy = CopyFacts.Observe(servers, facts.ReasonToCopy);
         // This reads all such columns. In a follower, the comparison finds the value, and the driver then decides again.
         if (copy.Method != CopyMethod.Followed)
             findings.AddRange(LateTimestamps.Check(servers.Target.Name, LateTimestamps.Find(servers)));
         hook.Report(Clients());
         return new(history.Copied ?? copy.Method, [.. copy.Describe(), .. findings, .. copy.Check()]);
     }
+
+    // They need the binary log, the Performance Schema, and GTIDs that both servers can read.
+    private static bool PreventsOtherChecks(Finding finding) =>
+        finding.Id == ServerFacts.RequiredSettings.Id || finding.Id == VersionFacts.TaggedGtid.Id;
 
     private string? FindReasonToCopy(CopyHistory history)
     {

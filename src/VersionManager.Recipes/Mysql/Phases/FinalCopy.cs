@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
@@ -27,9 +28,7 @@ internal sealed class FinalCopy(ServerPair servers, CancellationToken killed)
     /// <summary>Does beforehand what would otherwise take long in the pause.</summary>
     public void Prepare()
     {
-        const string Plugins =
-            "SELECT plugin_name FROM information_schema.plugins WHERE plugin_status = 'ACTIVE' "
-            + "AND plugin_library <> 'mysql_clone.so'";
+        const string Plugins = VersionFacts.AddedPlugins;
         if (servers.Source.Column(Plugins).Except(servers.Target.Column(Plugins)).ToList() is [_, ..] missing)
             throw new HookException($"{servers.Target.Name} could not load these plugins: {Names.List(missing)}.");
         Settings.CarryChanges(servers);

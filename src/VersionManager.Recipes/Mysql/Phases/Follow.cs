@@ -1,5 +1,9 @@
+using System.Globalization;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
 
@@ -8,7 +12,25 @@ namespace VersionManager.Recipes.Mysql.Phases;
 /// <summary>The follow hook. Each stale server replicates from the active one on its node, whatever their roles are.</summary>
 internal sealed class Follow(ServerPair servers)
 {
+    private const long LongestRelayLog = 16 << 20;
+
     public void Run()
+    {
+        var disk = new FollowerDisk(servers);
+        servers.Hook.FollowWarning = disk.Space.Warning(servers.Hook.Require("VM_APPLICATION"), servers.Cutover.To);
+        if (disk.Check(catchesUp: true) is [var shortage])
+        {
+            TryOnFollower(disk.EndReplication);
+            servers.Hook.Readiness(false, $"{shortage}", isStalled: true, needsRebuild: true);
+            return;
+        }
+        using var watch = new FreezeWatch(servers);
+        servers.RepairAccounts();
+        FollowerGuard.Arm(servers);
+        Replicate();
+    }
+
+    private void Replicate()
     {
         if (File.Exists(servers.TargetState.RestartDue))
             Precopy.Restart(servers);
@@ -43,7 +65,7 @@ internal sealed class Follow(ServerPair servers)
         // Each run restarts a failed channel, which may take a while to fail again.
         catch (HookException) when (channel.Problem is string problem)
         {
-            servers.Hook.Readiness(false, problem, isStalled: true, needsRebuild: channel.HasEnded);
+            ReportStall(channel, problem);
         }
     }
 
@@ -53,20 +75,40 @@ internal sealed class Follow(ServerPair servers)
     /// <summary>A stale server that is down starts without replication, and the source keeps nothing for it.</summary>
     public void Stop()
     {
-        Session target;
+        Session? target = null;
+        TryOnFollower(() => target = servers.Target);
+        if (target is not null)
+            Channel.ToOtherVersion(target).Remove();
+        FollowerGuard.Disarm(servers.Hook);
+    }
+
+    private void TryOnFollower(Action action)
+    {
         try
         {
-            target = servers.Target;
+            action();
         }
         catch (HookException error)
         {
             servers.Hook.Print(error.Message);
-            return;
         }
-        Channel.ToOtherVersion(target).Remove();
     }
 
-    private void ReportEnd(string reason) => servers.Hook.Readiness(false, reason, isStalled: true, needsRebuild: true);
+    private void ReportEnd(string reason)
+    {
+        // A rebuild was killed before its comparison had ended.
+        if (servers.Hook["VM_PHASE"] == "follow")
+            Precopy.SettleCopy(servers, isEqual: false);
+        servers.Hook.Readiness(false, reason, isStalled: true, needsRebuild: true);
+    }
+
+    private void ReportStall(Channel channel, string problem)
+    {
+        if (channel.HasEnded)
+            ReportEnd(problem);
+        else
+            servers.Hook.Readiness(false, problem, isStalled: true);
+    }
 
     private void Report(Channel channel, bool isWaiting)
     {
@@ -77,21 +119,23 @@ internal sealed class Follow(ServerPair servers)
             problem = $"Replication waits for a session of version {servers.Cutover.To} that has locked {blocker}.";
         if (problem is not null)
         {
-            hook.Readiness(false, problem, isStalled: true, needsRebuild: channel.HasEnded);
+            ReportStall(channel, problem);
             return;
         }
         channel.AssertRunning();
         // Pruning stops the applier, and a lagging one may be in a long transaction.
         if (isInSync)
             channel.PrunePositions();
+        // The server deletes only whole files, which otherwise grow to a gigabyte.
+        if (isInSync && long.Parse(channel.Status()["Relay_Log_Space"], CultureInfo.InvariantCulture) > LongestRelayLog)
+            channel.Rotate();
         using var verifier = new Verifier(servers, channel);
         int rate = Options.VerifyRate.Number(hook);
         if (hook.ComparesEverything)
             verifier.Complete(isFromScratch: true, hook[Options.VerifyRate.Name] is null ? 0 : rate);
         else
             verifier.Continue(rate);
-        Evidence evidence = verifier.Evidence;
-        hook.Report(evidence);
+        hook.Report(verifier.Evidence);
         string state = isInSync ? "replicating" : "replicating, more than a second behind";
         string[] tooLarge =
         [
@@ -103,12 +147,27 @@ internal sealed class Follow(ServerPair servers)
             state += $", needs Compare-AppVersion -Data for {Names.List(tooLarge)}";
         if (verifier.Problem is string difference)
             ReportEnd(difference);
-        else if (verifier.Ledger.IsCatalogOverdue(DateTimeOffset.UtcNow))
-            hook.Readiness(isWaiting, $"{state}, but schema changes keep the catalogs from being compared", isInSync ? 0 : null);
-        else if (verifier.Ledger.IsVerified())
-            hook.Readiness(true, state, isInSync ? 0 : null);
         // For a copy that waits, false would abort the cutover.
+        else if (isWaiting)
+            hook.Readiness(true, Join(state, verifier.Ledger.DescribeRest(DateTimeOffset.UtcNow)), isInSync ? 0 : null);
         else
-            hook.Readiness(isWaiting, $"{state}, {Math.Floor(evidence.Coverage * 100)}% compared", isInSync ? 0 : null);
+        {
+            if (verifier.Ledger.IsVerified())
+                Precopy.SettleCopy(servers, isEqual: true);
+            ReportRollback(channel, state, isInSync);
+        }
     }
+
+    private void ReportRollback(Channel channel, string state, bool wasInSync)
+    {
+        SwitchFacts facts = new Check(servers).Inspect(CopyHistory.None);
+        if (new UnloggedWrites(servers).HaveOccurred())
+            state += ", without what clients have written with sql_log_bin off";
+        long? lag = 0;
+        if (!wasInSync || (facts.Delay is not null && !servers.Target.Reaches(servers.Source.Executed)))
+            lag = channel.Applied is [_, _] place && servers.Source.LoggedAfter(place) is > 0 and long bytes ? bytes : null;
+        servers.Hook.Readiness(facts.Obstacle is null, Join(state, facts.Obstacle), lag);
+    }
+
+    private static string Join(string state, string? rest) => rest is null ? state : $"{state}, {rest}";
 }

@@ -26,6 +26,9 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
 
     public void Run()
     {
+        servers.RepairAccounts();
+        if (!servers.Cutover.IsForward)
+            FollowerGuard.Arm(servers);
         Role role = servers.SourceRole;
         Session newer = servers.Cutover.RunsInTarget ? servers.Target : servers.Source;
         // Replicas may follow the copy once that lock is held, even if the hook was killed afterwards.
@@ -43,9 +46,9 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
         else
         {
             repaired.AddRange(FindDifferences());
-            ReplaceCopy();
-            RequireEqual();
+            ReplaceCopy(primary: []);
         }
+        SettleCopy(servers, isEqual: true);
         if (role.IsReplica)
             JoinPrimary(role);
         else
@@ -65,13 +68,19 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
     /// <summary>Replaces the older version's data outside of a cutover, so that version keeps its role.</summary>
     public void RebuildFollower()
     {
-        bool isReplica = Channel.ToPrimary(servers.Target).Exists;
-        (string, string)[] primary = Channel.OptionsOf(servers.Target, servers.TargetState.Data);
-        ReplaceCopy();
-        // A rollback with -AcceptDataLoss starts this channel.
-        if (isReplica)
-            Channel.ToPrimary(servers.Target).Configure(primary);
-        RequireEqual();
+        FollowerGuard.Arm(servers);
+        ReplaceCopy(Channel.OptionsOf(servers.Target, servers.TargetState.Data));
+        SettleCopy(servers, isEqual: true);
+    }
+
+    /// <summary>Keeps a copy that awaits its comparison, or gives the target its previous data back.</summary>
+    public static void SettleCopy(ServerPair servers, bool isEqual)
+    {
+        if (!File.Exists(servers.TargetState.Unverified))
+            return;
+        if (!isEqual)
+            servers.Dispose();
+        servers.TargetState.Send(isEqual ? ManagerCommands.KeepCopy : ManagerCommands.RevertCopy, servers.Hook);
     }
 
     /// <summary>Restarts the target's server.</summary>
@@ -102,11 +111,30 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
         return Ledger.Load(servers).Differences;
     }
 
-    private void ReplaceCopy()
+    // A replica's target gets a stopped channel with these options, which a rollback with -AcceptDataLoss starts.
+    private void ReplaceCopy((string, string)[] primary)
     {
         new Rewordings(servers).ExpectFrom(() => new UnloggedWrites(servers).Reset(RequestCopy));
-        Unreplicated.CopyFloatDefaults(servers.Source, servers.Target);
+        try
+        {
+            Unreplicated.CopyFloatDefaults(servers.Source, servers.Target);
+            if (primary is not [])
+                Channel.ToPrimary(servers.Target).Configure(primary);
+            RequireEqual();
+        }
+        catch (HookException error) when (!servers.Cutover.IsForward)
+        {
+            string cause = FindReasonToGiveWay() ?? error.Message;
+            bool reverts = new DataExchange(servers.TargetState).CanRevert;
+            SettleCopy(servers, isEqual: false);
+            throw new HookException(reverts ? $"{cause} Version {servers.Cutover.To} keeps its previous data." : cause);
+        }
     }
+
+    private string? FindReasonToGiveWay() =>
+        !servers.Cutover.IsForward && (FollowerGuard.Interruption ?? new FollowerDisk(servers).Space.EndReason) is string reason
+            ? $"The copy has given way to version {servers.Cutover.From}, because {reason}."
+            : null;
 
     private void RequireEqual()
     {
@@ -124,16 +152,27 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
             .With(ManagerCommands.Method, $"{plan.Method}")
             .With(ManagerCommands.Port, $"{source.Port}")
             .With(ManagerCommands.Password, source.Password)
-            .With(ManagerCommands.Lineage, File.ReadAllText(servers.SourceState.Lineage));
+            .With(ManagerCommands.Lineage, File.ReadAllText(servers.SourceState.Lineage))
+            .With(ManagerCommands.AwaitsVerdict, servers.Cutover.IsForward ? "" : "yes");
         servers.Dispose();
         var copy = Task.Run(() => servers.TargetState.Send(ManagerCommands.Rebuild, request));
-        while (Task.WaitAny([copy], TimeSpan.FromSeconds(2)) < 0)
+        string printed = LastProgress();
+        for (bool isDone = false; !isDone; )
         {
-            if (Files.ReadOrEmpty(servers.TargetState.Progress).Split('\n') is [.., string line, _])
-                _hook.Print(line);
+            isDone = Task.WaitAny([copy], TimeSpan.FromMilliseconds(200)) == 0;
+            // The target deletes its incomplete copy when this process exits.
+            if (!copy.IsCompletedSuccessfully && FindReasonToGiveWay() is string reason)
+            {
+                ServerThread.DisconnectReaders(servers.Source);
+                throw new HookException(reason);
+            }
+            if (LastProgress() is [_, ..] line && line != printed)
+                _hook.Print(printed = line);
         }
         copy.GetAwaiter().GetResult();
     }
+
+    private string LastProgress() => Files.ReadOrEmpty(servers.TargetState.Progress).Split('\n') is [.., string line, _] ? line : "";
 
     // Returns what keeps the target from becoming equal to the source, or null.
     private string? Synchronize(bool comparesEverything)
@@ -156,6 +195,9 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
         {
             do CatchUp(channel);
             while (!memory.TryFill());
+            // The target may just have applied the restore of a dump.
+            if (servers.RepairAccounts())
+                channel = new MemoryTables(servers).FollowSource();
             _hook.Begin(0.8, "Comparing");
             using var verifier = new Verifier(servers, channel);
             verifier.Complete(comparesEverything, Options.CopyRate.Number(_hook));

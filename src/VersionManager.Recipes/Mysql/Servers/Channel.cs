@@ -1,12 +1,16 @@
 using System.Globalization;
 using MySqlConnector;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Mysql.Servers;
 
 /// <summary>One of a server's replication channels.</summary>
 internal abstract class Channel(Session server, string name)
 {
+    protected const string Appliers = "SELECT id FROM information_schema.processlist WHERE user = 'system user'";
+    protected const string Altering = $"{Appliers} AND LOWER(info) RLIKE '(^|[*]/)[[:space:]]*(alter|create|optimize)[[:space:]]'";
+
     /// <summary>The host and port that it replicates from, or nothing if it is stopped.</summary>
     public string Peer =>
         Status() is { Count: > 0 } status && (status["Replica_IO_Running"], status["Replica_SQL_Running"]) != ("No", "No")
@@ -44,6 +48,10 @@ internal abstract class Channel(Session server, string name)
     /// <summary>Whether it has stopped with an error that another attempt would meet again.</summary>
     public bool HasEnded => Status() is { Count: > 0 } status && IsPermanent(status["Last_SQL_Errno"], status["Last_IO_Errno"]);
 
+    /// <summary>The file and offset of the source's binary log that it has applied; nothing if it does not exist.</summary>
+    public string[] Applied =>
+        Status() is { Count: > 0 } status ? [status["Relay_Source_Log_File"], status["Exec_Source_Log_Pos"]] : [];
+
     /// <summary>The primary and the account that the server would use after a restart.</summary>
     public abstract (string Host, string User) StoredLogin { get; }
 
@@ -62,6 +70,9 @@ internal abstract class Channel(Session server, string name)
 
     /// <summary>Further options for a channel to the other version.</summary>
     protected abstract (string, string)[] LocalOptions { get; }
+
+    /// <summary>Whether the appliers can go on if the receiver has connected again in the middle of a transaction.</summary>
+    protected virtual bool SurvivesReconnect => true;
 
     /// <summary>An applier recovers from locks, kills and a full disk, and a receiver from all but a missing log.</summary>
     public static bool IsPermanent(string applierError, string receiverError) =>
@@ -91,7 +102,7 @@ internal abstract class Channel(Session server, string name)
         if (!File.Exists(servers.TargetState.Fence))
             throw new HookException($"Version {servers.Cutover.To} has not been deactivated.");
         Channel channel = ToOtherVersion(servers.Target);
-        if (channel.Problem is null)
+        if (channel.Resume(servers))
             return channel;
         ToPrimary(servers.Target).Stop();
         // A copy on the same node must not count as a semi-synchronous replica, nor wait for one.
@@ -106,6 +117,7 @@ internal abstract class Channel(Session server, string name)
             ("SOURCE_CONNECT_RETRY", "1"),
             .. channel.LocalOptions,
         ]);
+        File.WriteAllText(SenderFile(servers), Senders(servers).LastOrDefault());
         return channel;
     }
 
@@ -192,6 +204,14 @@ internal abstract class Channel(Session server, string name)
         Run("RESET REPLICA ALL");
     }
 
+    /// <summary>Removes it without waiting for a schema change, which may be filling the disk.</summary>
+    public void Abort()
+    {
+        Run("STOP REPLICA IO_THREAD");
+        InterruptAppliers();
+        Remove();
+    }
+
     /// <summary>Waits until the server has these transactions, for as long as the channel works.</summary>
     public void Await(string gtids, CancellationToken killed = default)
     {
@@ -215,10 +235,50 @@ internal abstract class Channel(Session server, string name)
 
     protected virtual bool IsReceiving(Dictionary<string, string> status) => status["Replica_IO_Running"] is "Yes";
 
+    /// <summary>Ends what would keep the channel from stopping.</summary>
+    protected abstract void InterruptAppliers();
+
+    private static string SenderFile(ServerPair servers) => Options.Temporary($"vmproxy-sender-{servers.Cutover.To}");
+
+    // The source's threads that send its log to another version, the latest last.
+    private static string[] Senders(ServerPair servers) =>
+        [
+            .. from thread in ServerThread.Of(servers.Source)
+            where thread.SendsLog
+            orderby thread.Id.Length, thread.Id
+            select $"{File.GetLastWriteTimeUtc(servers.SourceState.Started).Ticks} {thread.Id}",
+        ];
+
+    // Returns false if the channel must be created again. That waits for its appliers, which may be busy.
+    private bool Resume(ServerPair servers)
+    {
+        if (Status().GetValueOrDefault("Replica_SQL_Running") != "Yes")
+            return false;
+        string[] senders = Senders(servers);
+        if (!SurvivesReconnect && !senders.Contains(Files.ReadOrEmpty(SenderFile(servers))) && server.Column(Altering) is [])
+        {
+            ToPrimary(server).Stop();
+            Abort();
+            return false;
+        }
+        // After the source's crash, the receiver can wait a minute on a dead connection.
+        if (Problem is not null || senders is [])
+        {
+            Run("STOP REPLICA IO_THREAD");
+            Connect();
+        }
+        return Problem is null;
+    }
+
     private void Create(IEnumerable<(string Name, string Value)> options)
     {
         Remove();
         Configure(options);
+        Connect();
+    }
+
+    private void Connect()
+    {
         Start();
         Waiting.Until(
             () =>

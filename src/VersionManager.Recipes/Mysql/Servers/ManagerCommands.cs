@@ -9,6 +9,9 @@ internal static class ManagerCommands
     public const string ReserveLog = "reserve-log";
     public const string TakeOverFiles = "take-over-files";
     public const string ContinueLog = "continue-log";
+    public const string RestoreAccount = "restore-account";
+    public const string KeepCopy = "keep-copy";
+    public const string RevertCopy = "revert-copy";
     public const string Prepare = "prepare";
     public const string Final = "final";
 
@@ -17,6 +20,9 @@ internal static class ManagerCommands
     public const string Port = "source:port";
     public const string Password = "source:password";
     public const string Lineage = "source:lineage";
+
+    /// <summary>Set if KeepCopy or RevertCopy will follow a Rebuild. Earlier managers ignore it, and get neither.</summary>
+    public const string AwaitsVerdict = "copy:awaits-verdict";
 
     // The variables of ReserveLog, TakeOverFiles and ContinueLog.
     public const string LogNumber = "log:number";

@@ -99,6 +99,9 @@ internal sealed class MariaDbChannel(Session server, string name) : Channel(serv
     protected override bool IsReceiving(Dictionary<string, string> status) =>
         base.IsReceiving(status) && status["Source_Log_File"] != "";
 
+    // Other statements could leave a MyISAM table half changed.
+    protected override void InterruptAppliers() => Replica.Column(Altering).ForEach(id => Replica.Kill(id, "QUERY"));
+
     protected override string ReadApplierError()
     {
         Dictionary<string, string> status = Status();

@@ -48,6 +48,9 @@ internal sealed class MysqlChannel(Session server, string name) : Channel(server
 
     protected override (string, string)[] LocalOptions => [("GET_SOURCE_PUBLIC_KEY", "1"), ("SOURCE_RETRY_COUNT", "86400")];
 
+    // Both versions have one server id, and the coordinator then never rolls back the part that it has got already.
+    protected override bool SurvivesReconnect => false;
+
     public override Dictionary<string, string> Status() =>
         Exists ? Replica.Record($"SHOW REPLICA STATUS FOR CHANNEL '{Name}'") : [];
 
@@ -66,6 +69,9 @@ internal sealed class MysqlChannel(Session server, string name) : Channel(server
         string list = string.Join(", ", options.Select(one => $"{one.Name} = {one.Value}"));
         Replica.Execute($"CHANGE REPLICATION SOURCE TO {list}, SOURCE_AUTO_POSITION = 1 FOR CHANNEL '{Name}'");
     }
+
+    // All tables are transactional.
+    protected override void InterruptAppliers() => Replica.Column(Appliers).ForEach(id => Replica.Kill(id));
 
     protected override string ReadApplierError() =>
         Replica.Value(

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using MySqlConnector;
 using VersionManager.Recipes.Hooks;
 
@@ -13,11 +14,43 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
     public const string Account = "vmproxy";
     public const string Loopback = "127.0.0.1";
 
+    /// <summary>A server that takes longer for a login counts as frozen.</summary>
+    public const int FrozenSeconds = 4;
+
     /// <summary>For the socket, the guest itself and the other version.</summary>
     public static readonly string[] Accounts = [$"{Account}@localhost", $"{Account}@'127.0.0.1'", $"{Account}@'169.254.77.1'"];
 
     /// <summary>Whether connections stay open in this process, so that the pause has no handshakes.</summary>
     public bool IsPooled { get; init; }
+
+    /// <summary>The limit of the login and of each statement. By default, statements have none.</summary>
+    public int? TimeoutSeconds { get; init; }
+
+    /// <summary>Whether a login times out. That at a server which is down fails at once.</summary>
+    public bool IsFrozen()
+    {
+        long start = Stopwatch.GetTimestamp();
+        return (this with { TimeoutSeconds = FrozenSeconds, IsPooled = false }).TryLogIn() is not null
+            && Stopwatch.GetElapsedTime(start).TotalSeconds > FrozenSeconds - 1;
+    }
+
+    /// <summary>Whether the account or its privileges are gone, or it or its host is blocked.</summary>
+    public static bool IsDenial(HookException? error) =>
+        error?.InnerException is MySqlException { Number: 1045 or 1129 or 1130 or 1227 or 1698 or 3118 or 4151 };
+
+    /// <summary>Returns the error, or null.</summary>
+    public HookException? TryLogIn()
+    {
+        try
+        {
+            Open().Dispose();
+            return null;
+        }
+        catch (HookException error)
+        {
+            return error;
+        }
+    }
 
     /// <summary>The session writes no binary log, and does not depend on the server's defaults.</summary>
     public Session Open()
@@ -45,12 +78,14 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
                 Port = Port,
                 ConnectionProtocol = isSocket ? MySqlConnectionProtocol.UnixSocket : MySqlConnectionProtocol.Sockets,
                 SslMode = tls,
-                ConnectionTimeout = 60,
+                ConnectionTimeout = (uint)(TimeoutSeconds ?? 60),
                 AllowPublicKeyRetrieval = true,
                 UserID = Account,
                 Password = Password,
                 Pooling = IsPooled,
-                DefaultCommandTimeout = 0,
+                DefaultCommandTimeout = (uint)(TimeoutSeconds ?? 0),
+                // Cancelling a statement would need another login.
+                CancellationTimeout = -1,
             }
         );
         session.Execute(

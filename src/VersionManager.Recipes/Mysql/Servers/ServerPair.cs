@@ -31,7 +31,11 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
 
     public Session Source => _source ??= OpenSource();
 
-    public Session Target => _target ??= Open(Cutover.To, isOwn: Cutover.RunsInTarget);
+    public Session Target => _target ??= TargetServer.Open();
+
+    public Server TargetServer => ServerOf(Cutover.To, isOwn: Cutover.RunsInTarget);
+
+    private Server SourceServer => ServerOf(Cutover.From, isOwn: !Cutover.RunsInTarget);
 
     /// <summary>The source, as the target's guest reaches it.</summary>
     public Server SourceForTarget => SourceState.ServerAt($"Version {Cutover.From}", hook.Require("VM_PREDECESSOR_ADDRESS"));
@@ -60,7 +64,16 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
     }
 
     /// <summary>A further session, which the caller disposes.</summary>
-    public Session OpenSource() => Open(Cutover.From, isOwn: !Cutover.RunsInTarget);
+    public Session OpenSource() => SourceServer.Open();
+
+    /// <summary>Restores the recipe's accounts if a dump has replaced them, and then closes the sessions. For hooks.</summary>
+    public bool RepairAccounts()
+    {
+        bool[] repaired = [RepairAccount(SourceServer, SourceState), RepairAccount(TargetServer, TargetState)];
+        if (repaired.Contains(true))
+            Dispose();
+        return repaired.Contains(true);
+    }
 
     /// <summary>Closes the sessions. The next use opens them again.</summary>
     public void Dispose()
@@ -75,9 +88,30 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
     private StateFolder State(bool isOwn) =>
         isOwn ? new Options(hook).State : new(Path.Join(hook.Require("VM_PREDECESSOR_STATE"), "0"));
 
-    private Session Open(string version, bool isOwn)
+    private Server ServerOf(string version, bool isOwn)
     {
         string address = isOwn ? Server.Loopback : hook.Require("VM_PREDECESSOR_ADDRESS");
-        return (State(isOwn).ServerAt($"Version {version}", address) with { IsPooled = isPooled }).Open();
+        return State(isOwn).ServerAt($"Version {version}", address) with { IsPooled = isPooled };
+    }
+
+    private bool RepairAccount(Server server, StateFolder state)
+    {
+        bool IsDenied() => Server.IsDenial(server.TryLogIn());
+        if (!IsDenied())
+            return false;
+        try
+        {
+            state.Send(ManagerCommands.RestoreAccount, hook);
+        }
+        catch (HookException error)
+        {
+            // Earlier recipes lack the command, but each start creates the account.
+            hook.Print(error.Message);
+        }
+        if (IsDenied() && File.Exists(state.Fence))
+            state.Send(ManagerCommands.Restart, hook);
+        if (IsDenied())
+            throw new HookException($"{server.Name} denies the account {Server.Account}. Restart-AppVersion creates it again.");
+        return true;
     }
 }

@@ -1,3 +1,4 @@
+using System.Data;
 using System.Globalization;
 using System.Text;
 using MySqlConnector;
@@ -25,6 +26,8 @@ internal sealed class Session : IDisposable
 
     public string Name { get; }
 
+    public bool IsOpen => _connection.State == ConnectionState.Open;
+
     // The default serves the errors of the login.
     public Dialect Dialect { get; } = Dialect.Mysql;
 
@@ -50,8 +53,16 @@ internal sealed class Session : IDisposable
     /// <summary>Those of the GTIDs that the server lacks.</summary>
     public string Lacks(string gtids) => Dialect.Lacks(this, gtids);
 
-    /// <summary>Waits a second at most until replication has applied these transactions.</summary>
-    public bool Reaches(string gtids) => Value($"SELECT {Dialect.GtidWaitFunction}(?, 1)", gtids) == "0";
+    /// <summary>Waits for a limited time until replication has applied these transactions.</summary>
+    public bool Reaches(string gtids, int seconds = 1) => Value($"SELECT {Dialect.GtidWaitFunction}(?, {seconds})", gtids) == "0";
+
+    /// <summary>The bytes of the binary log after a file and offset.</summary>
+    public long LoggedAfter(string[] place)
+    {
+        static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+        long bytes = Rows("SHOW BINARY LOGS").SkipWhile(log => log[0] != place[0]).Sum(log => Number(log[1]));
+        return Math.Max(0, bytes - Number(place[1]));
+    }
 
     /// <summary>Of MariaDB: the file and offset up to which queries, or this snapshot, see the binary log.</summary>
     public string[] Committed() => [.. Rows("SHOW STATUS LIKE 'binlog_snapshot_%'").Select(row => row[1])];
@@ -129,6 +140,9 @@ internal sealed class Session : IDisposable
         }
     }
 
+    /// <summary>Ends a thread's CONNECTION or QUERY, if it still exists.</summary>
+    public void Kill(string id, string what = "CONNECTION") => TryExecute(MySqlErrorCode.NoSuchThread, $"{Dialect.Kill} {what} {id}");
+
     /// <summary>The number of the error with which the server rejects a statement, or 0.</summary>
     public int ErrorOf(string sql, params string[] values)
     {
@@ -175,6 +189,10 @@ internal sealed class Session : IDisposable
             if (error is MySqlException failure)
                 KeepRecoverable(failure.Number);
             throw new HookException($"{Name}: {error.Message}", error);
+        }
+        catch (InvalidOperationException) when (!IsOpen)
+        {
+            throw new HookException($"{Name} has closed the connection.");
         }
     }
 }

@@ -23,6 +23,12 @@ internal sealed class StateFolder(string data)
     /// <summary>Copies of the same data have the same text here. GTIDs cannot tell, because data can predate them.</summary>
     public string Lineage => Path.Join(data, "vmproxy-lineage");
 
+    /// <summary>Exists in a new copy that can still be replaced by the previous data.</summary>
+    public string Unverified => Path.Join(data, "vmproxy-unverified");
+
+    /// <summary>The hook's variables that lead to the older version, while that may replicate from this one.</summary>
+    public string Follower => this["follower"];
+
     /// <summary>The supervising process listens here, so that a newer version's hooks reach it too.</summary>
     public string Control => this["control"];
 

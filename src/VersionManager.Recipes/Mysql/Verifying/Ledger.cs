@@ -129,6 +129,14 @@ internal sealed class Ledger
 
     public bool IsCatalogOverdue(DateTimeOffset now) => now - CatalogChangingSince > TimeSpan.FromMinutes(1);
 
+    /// <summary>Why the comparison is incomplete, or null.</summary>
+    public string? DescribeRest(DateTimeOffset now)
+    {
+        if (IsCatalogOverdue(now))
+            return "schema changes keep the catalogs from being compared";
+        return IsVerified() ? null : $"{Math.Floor(ToEvidence("", _ => null).Coverage * 100)}% compared";
+    }
+
     public bool IsDifferent(TableState state) => Differences.Contains($"{state.Table}");
 
     /// <summary>Whether every table was found equal. Doubts about later writes may remain.</summary>

@@ -87,7 +87,7 @@ internal sealed class Snapshots : IDisposable
             {
                 server().Execute("COMMIT");
             }
-            catch (Exception error) when (error is HookException or InvalidOperationException)
+            catch (HookException)
             {
                 // The snapshot has ended with its connection.
             }
@@ -101,7 +101,9 @@ internal sealed class Snapshots : IDisposable
         {
             verdict = compare();
         }
-        catch (HookException error) when (error.InnerException is MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout })
+        // The supervising process interrupts a query for which a client waits.
+        catch (HookException error)
+            when (error.InnerException is MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout or MySqlErrorCode.QueryInterrupted })
         {
             return Verdict.Unknown;
         }
@@ -215,7 +217,18 @@ internal sealed class Snapshots : IDisposable
     }
 
     // The rollback releases the table's metadata lock, for which a client's ALTER TABLE would wait.
-    private static List<string[]> Query(Session server, string sql) => server.Rows($"{sql}; ROLLBACK TO s");
+    private static List<string[]> Query(Session server, string sql)
+    {
+        try
+        {
+            return server.Rows($"{sql}; ROLLBACK TO s");
+        }
+        catch (HookException) when (server.IsOpen)
+        {
+            server.ErrorOf("ROLLBACK TO s");
+            throw;
+        }
+    }
 
     private (T Source, T Target) Both<T>(Func<Session, T> query)
     {

@@ -1,0 +1,44 @@
+using VersionManager.Recipes.Cutovers;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Mysql.Checking;
+
+/// <summary>What will keep the old version from being ready for a rollback after an upgrade.</summary>
+/// <param name="Space">The new version's disk after the copy.</param>
+/// <param name="NewPlugins">Those that only the new version loads.</param>
+/// <param name="AlwaysCopies">Whether MYSQL_FULL_COPY is set.</param>
+internal sealed record FollowFacts(FollowerSpace Space, List<string> NewPlugins, bool AlwaysCopies)
+{
+    public static readonly Rule NoQuickRollback = Rule.Warning("There will be no quick rollback, because {reason}.");
+
+    public static FollowFacts Observe(ServerPair servers, long copiedBytes)
+    {
+        FollowerSpace data = FollowerSpace.Of(servers.TargetState.Data);
+        FollowerSpace[] disks =
+        [
+            data with
+            {
+                Free = Math.Max(0, data.Free - copiedBytes),
+            },
+            FollowerSpace.Of(servers.Hook.Require("VM_STATE").Split(':')),
+        ];
+        return new(
+            disks.MinBy(disk => disk.Free - disk.Reserve),
+            [.. servers.Target.Column(VersionFacts.AddedPlugins).Except(servers.Source.Column(VersionFacts.Plugins))],
+            Options.FullCopy.Text(servers.Hook) == "yes"
+        );
+    }
+
+    public Finding[] Check() =>
+        [
+            .. NoQuickRollback.When(
+                Space.IsExhausted,
+                $"the disk will have about {CopyMeter.Size(Space.Free)} free, and the old version does not follow below "
+                    + CopyMeter.Size(Space.Reserve)
+            ),
+            .. NoQuickRollback.When(NewPlugins is not [], $"the old version lacks the plugins {Names.List(NewPlugins)}"),
+            .. NoQuickRollback.When(AlwaysCopies, "MYSQL_FULL_COPY is set"),
+        ];
+}

@@ -1,0 +1,36 @@
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Mysql.Verifying;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Mysql.Checking;
+
+/// <summary>Whether a switch would be accepted now, and be quick. Both the check and the follow hook's report use it.</summary>
+/// <param name="Findings">All but those of a full copy.</param>
+/// <param name="ReasonToCopy">Why replication is not enough, or null.</param>
+/// <param name="Delay">What a rollback by replication must wait for, or null.</param>
+internal sealed record SwitchFacts(List<Finding> Findings, string? ReasonToCopy = null, string? Delay = null)
+{
+    public static readonly Rule RollbackWaits = Rule.Fact(PlanTopic.Copy, "The rollback is not quick yet: {reason}.");
+
+    private const int CatchUpSeconds = 3;
+
+    /// <summary>Why a rollback is not ready, or null.</summary>
+    public string? Obstacle =>
+        Findings.Texts(Severity.Refusal) is [_, ..] refusals
+            ? $"but a rollback would be refused: {string.Join(' ', refusals)}"
+            : ReasonToCopy is null
+                ? Delay
+                : $"but a rollback would copy everything: {ReasonToCopy}";
+
+    public Finding[] Check() => [.. Findings, .. RollbackWaits.When(Delay is not null, Delay?.TrimEnd('.'))];
+
+    /// <summary>What the older version must do before it can take the clients, or null.</summary>
+    public static string? FindDelay(ServerPair servers)
+    {
+        if (Channel.ToOtherVersion(servers.Target).Problem is string problem)
+            return problem;
+        if (!servers.Target.Reaches(servers.Source.Executed, CatchUpSeconds))
+            return $"more than {CatchUpSeconds} s of writes to apply";
+        return Ledger.Load(servers).DescribeRest(DateTimeOffset.UtcNow);
+    }
+}
