@@ -4,7 +4,9 @@ public sealed class MariadbLiveServerTests(MariadbLiveServerStory story)
     : LiveServerTests(story),
         IClassFixture<MariadbLiveServerStory>;
 
-public sealed class MysqlLiveServerTests(MysqlLiveServerStory story) : LiveServerTests(story), IClassFixture<MysqlLiveServerStory>;
+public sealed class MysqlLiveServerTests(MysqlLiveServerStory story)
+    : LiveServerTests(story),
+        IClassFixture<MysqlLiveServerStory>;
 
 public abstract class LiveServerTests(LiveServerStory story)
 {
@@ -19,7 +21,10 @@ public abstract class LiveServerTests(LiveServerStory story)
 
     [Fact]
     public void Follow_LowDisk_WarnsWhileStillReady() =>
-        Assert.True(story.Get<Readiness>("low disk") is { Ready: true, Warning: not null }, $"{story.Get<Readiness>("low disk")}");
+        Assert.True(
+            story.Get<Readiness>("low disk") is { Ready: true, Warning: not null },
+            $"{story.Get<Readiness>("low disk")}"
+        );
 
     [Fact]
     public void DiskFills_WithoutHooks_EndsReplicationBeforeAWriteFails() => Assert.Empty(story["write on a full disk"]);

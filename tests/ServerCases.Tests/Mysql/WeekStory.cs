@@ -9,7 +9,7 @@ public sealed record WeekStatus(string Step, Readiness Report, Output Check)
     public override string ToString() => $"{Step}: {Report}; the check says: {Check.LastLine}";
 }
 
-/// <summary>Ordinary weeks, with an incident on each day. The seeds of a batch share their days, and all share one rollback.</summary>
+/// <summary>Ordinary weeks, with an incident on each day. Seeds share their days in batches, and one rollback.</summary>
 public abstract class WeekStory(bool isMariadb) : FollowerStory(isMariadb)
 {
     private const int BatchSize = 25;
@@ -102,7 +102,8 @@ public abstract class WeekStory(bool isMariadb) : FollowerStory(isMariadb)
 
     private async Task DumpAndRestoreAsync(Guest control, string step, OrdinaryWeek[] weeks, Func<Task> work)
     {
-        string command = $"{DumpCommand(New)} --routines --events --databases {string.Join(' ', weeks.Select(week => week.Name))}";
+        string command =
+            $"{DumpCommand(New)} --routines --events --databases {string.Join(' ', weeks.Select(week => week.Name))}";
         string[] dump = await New.RunAsync(command.Split(' '));
         _results.Add((step, "", string.Concat(dump.Where(line => line.Contains("vmproxy")))));
         await RunOnBothAsync(control, step, string.Join('\n', dump));

@@ -16,11 +16,9 @@ internal sealed record SwitchFacts(List<Finding> Findings, string? ReasonToCopy 
 
     /// <summary>Why a rollback is not ready, or null.</summary>
     public string? Obstacle =>
-        Findings.Texts(Severity.Refusal) is [_, ..] refusals
-            ? $"but a rollback would be refused: {string.Join(' ', refusals)}"
-            : ReasonToCopy is null
-                ? Delay
-                : $"but a rollback would copy everything: {ReasonToCopy}";
+        Findings.Texts(Severity.Refusal) is [_, ..] refusals ? $"but a rollback would be refused: {string.Join(' ', refusals)}"
+        : ReasonToCopy is null ? Delay
+        : $"but a rollback would copy everything: {ReasonToCopy}";
 
     public Finding[] Check() => [.. Findings, .. RollbackWaits.When(Delay is not null, Delay?.TrimEnd('.'))];
 

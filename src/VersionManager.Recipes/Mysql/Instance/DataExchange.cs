@@ -19,7 +19,8 @@ internal sealed class DataExchange(StateFolder state)
 
     /// <summary>Whether a copy is being built or installed, or the server has yet to start.</summary>
     public bool IsUnderWay =>
-        new[] { Build, state["complete"], state["reverting"], state["restoring"], state["installing"] }.Any(Directory.Exists) || !File.Exists(state.Started);
+        new[] { Build, state["complete"], state["reverting"], state["restoring"], state["installing"] }.Any(Directory.Exists)
+        || !File.Exists(state.Started);
 
     /// <summary>The size of the incomplete copy so far.</summary>
     public long BuiltBytes =>

@@ -172,7 +172,8 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
         copy.GetAwaiter().GetResult();
     }
 
-    private string LastProgress() => Files.ReadOrEmpty(servers.TargetState.Progress).Split('\n') is [.., string line, _] ? line : "";
+    private string LastProgress() =>
+        Files.ReadOrEmpty(servers.TargetState.Progress).Split('\n') is [.., string line, _] ? line : "";
 
     // Returns what keeps the target from becoming equal to the source, or null.
     private string? Synchronize(bool comparesEverything)

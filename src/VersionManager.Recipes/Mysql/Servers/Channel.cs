@@ -9,7 +9,8 @@ namespace VersionManager.Recipes.Mysql.Servers;
 internal abstract class Channel(Session server, string name)
 {
     protected const string Appliers = "SELECT id FROM information_schema.processlist WHERE user = 'system user'";
-    protected const string Altering = $"{Appliers} AND LOWER(info) RLIKE '(^|[*]/)[[:space:]]*(alter|create|optimize)[[:space:]]'";
+    protected const string Altering =
+        $"{Appliers} AND LOWER(info) RLIKE '(^|[*]/)[[:space:]]*(alter|create|optimize)[[:space:]]'";
 
     /// <summary>The host and port that it replicates from, or nothing if it is stopped.</summary>
     public string Peer =>

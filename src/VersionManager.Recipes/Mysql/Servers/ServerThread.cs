@@ -17,7 +17,7 @@ internal sealed record ServerThread(string Id, string User, string Host, string 
     public static List<ServerThread> Of(Session server) =>
         [.. server.Rows("SHOW PROCESSLIST").Select(row => new ServerThread(row[0], row[1], row[2], row[4], row[6]))];
 
-    /// <summary>Those that would keep binary logs from being purged, or clients waiting, if the other version is frozen.</summary>
+    /// <summary>Those that keep binary logs from being purged, or clients waiting, if the other version is frozen.</summary>
     public static List<ServerThread> HeldByOtherVersion(List<ServerThread> threads) =>
         [
             .. from thread in threads
@@ -27,7 +27,7 @@ internal sealed record ServerThread(string Id, string User, string Host, string 
         ];
 
     /// <summary>
-    /// Ends copies, and a replication that does not keep up. They would delay the server's shutdown if the other version is frozen.
+    /// Ends copies, and a replication that does not keep up. They would delay a shutdown if the other version is frozen.
     /// A follower that is in sync stays connected, and gets the last writes.
     /// </summary>
     public static void DisconnectReaders(Session server)

@@ -141,7 +141,8 @@ internal sealed class Session : IDisposable
     }
 
     /// <summary>Ends a thread's CONNECTION or QUERY, if it still exists.</summary>
-    public void Kill(string id, string what = "CONNECTION") => TryExecute(MySqlErrorCode.NoSuchThread, $"{Dialect.Kill} {what} {id}");
+    public void Kill(string id, string what = "CONNECTION") =>
+        TryExecute(MySqlErrorCode.NoSuchThread, $"{Dialect.Kill} {what} {id}");
 
     /// <summary>The number of the error with which the server rejects a statement, or 0.</summary>
     public int ErrorOf(string sql, params string[] values)

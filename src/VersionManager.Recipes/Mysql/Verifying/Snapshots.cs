@@ -103,7 +103,9 @@ internal sealed class Snapshots : IDisposable
         }
         // The supervising process interrupts a query for which a client waits.
         catch (HookException error)
-            when (error.InnerException is MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout or MySqlErrorCode.QueryInterrupted })
+            when (error.InnerException
+                    is MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout or MySqlErrorCode.QueryInterrupted }
+            )
         {
             return Verdict.Unknown;
         }
