@@ -158,7 +158,8 @@ public abstract class LiveServerStory(bool isMariadb) : FollowerStory(isMariadb)
     private async Task RestoreAllDatabasesAsync()
     {
         await FollowToVerdictAsync();
-        await New.SqlAsync("source /run/shared/all.sql\nFLUSH PRIVILEGES; INSERT app.t VALUES (2, 2)");
+        await New.SqlAsync("source /run/shared/all.sql\nFLUSH PRIVILEGES");
+        await New.SqlAsync("INSERT app.t VALUES (2, 2)");
         await Application.SwitchAsync("1.0");
         Record("restored", await Old.SqlAsync("SELECT n FROM app.t ORDER BY id"));
     }

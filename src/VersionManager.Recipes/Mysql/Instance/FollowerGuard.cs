@@ -102,7 +102,7 @@ internal sealed class FollowerGuard(Options options, StandingSession session)
         List<ServerThread> threads = ServerThread.Of(server);
         List<TableLock> earlier = _blocking;
         _blocking = threads.Exists(thread => thread.IsWaitingClient) ? TableLock.Blocking(TableLock.Of(server), threads) : [];
-        foreach (TableLock held in _blocking.Intersect(earlier))
+        foreach (TableLock held in _blocking.Intersect(earlier).DistinctBy(held => held.Thread))
         {
             ServerThread holder = threads.Single(thread => thread.Id == held.Thread);
             // A comparison tries the table again. A copy cannot, and may be stuck in sending its rows.

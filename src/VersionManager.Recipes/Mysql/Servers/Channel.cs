@@ -109,6 +109,7 @@ internal abstract class Channel(Session server, string name)
         // A copy on the same node must not count as a semi-synchronous replica, nor wait for one.
         Role.TurnOff(servers.Target, Role.SemiSynchronous);
         Server source = servers.SourceForTarget;
+        string[] earlier = Senders(servers);
         channel.Create([
             ("SOURCE_HOST", Session.Literal(source.Address)),
             ("SOURCE_PORT", $"{source.Port}"),
@@ -118,7 +119,13 @@ internal abstract class Channel(Session server, string name)
             ("SOURCE_CONNECT_RETRY", "1"),
             .. channel.LocalOptions,
         ]);
-        File.WriteAllText(SenderFile(servers), Senders(servers).LastOrDefault());
+        string? sender = null;
+        Waiting.Until(
+            () => (sender = Senders(servers).Except(earlier).FirstOrDefault()) is not null || channel.Problem is not null,
+            TimeSpan.FromMinutes(2),
+            $"{servers.Source.Name} sends no binary log"
+        );
+        File.WriteAllText(SenderFile(servers), sender);
         return channel;
     }
 
@@ -241,12 +248,11 @@ internal abstract class Channel(Session server, string name)
 
     private static string SenderFile(ServerPair servers) => Options.Temporary($"vmproxy-sender-{servers.Cutover.To}");
 
-    // The source's threads that send its log to another version, the latest last.
+    // The source's threads that send its log to another version.
     private static string[] Senders(ServerPair servers) =>
         [
             .. from thread in ServerThread.Of(servers.Source)
             where thread.SendsLog
-            orderby thread.Id.Length, thread.Id
             select $"{File.GetLastWriteTimeUtc(servers.SourceState.Started).Ticks} {thread.Id}",
         ];
 

@@ -7,7 +7,8 @@ internal sealed record TableLock(string Thread, string Table, string Type, bool 
     private const string All = """
         SELECT processlist_id, CONCAT(object_schema, '.', object_name), lock_type, lock_status = 'GRANTED'
         FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
-        WHERE object_type = 'TABLE' AND object_schema <> 'performance_schema'
+        WHERE object_type = 'TABLE' AND object_schema NOT IN ('performance_schema', 'information_schema')
+        ORDER BY object_schema = 'mysql'
         """;
 
     /// <summary>Makes the server show the locks that are taken from now on. MariaDB does not by default.</summary>
@@ -17,6 +18,7 @@ internal sealed record TableLock(string Thread, string Table, string Type, bool 
             server.Execute($"UPDATE performance_schema.setup_instruments SET enabled = 'YES' WHERE {Instrument}");
     }
 
+    /// <summary>Users' tables come first, because MySQL also locks its dictionary for a reader.</summary>
     public static List<TableLock> Of(Session server) =>
         [.. server.Rows(All).Select(row => new TableLock(row[0], row[1], row[2], row[3] == "1"))];
 
