@@ -68,5 +68,13 @@ public sealed class MysqlFollowerTests
         Assert.Equal(isReady, facts.Obstacle is null);
     }
 
+    [Fact]
+    public void Rollback_WithADelay_SaysSoInItsPlan() =>
+        Assert.Equal("RollbackWaits", Assert.Single(new SwitchFacts([], Delay: "5% compared").Check()).Id);
+
+    [Fact]
+    public void Rollback_ToAFrozenVersion_IsRefused() =>
+        Assert.Equal("TargetFrozen", SwitchFacts.CheckResponse("1.0", isFrozen: true).Ids());
+
     private static ServerThread Client(string state) => new("2", "app", "10.0.0.7:4000", "Query", state);
 }

@@ -11,6 +11,10 @@ namespace VersionManager.Recipes.Mysql.Checking;
 internal sealed record SwitchFacts(List<Finding> Findings, string? ReasonToCopy = null, string? Delay = null)
 {
     public static readonly Rule RollbackWaits = Rule.Fact(PlanTopic.Copy, "The rollback is not quick yet: {reason}.");
+    public static readonly Rule TargetFrozen = Rule.Refusal(
+        "Version {version} has not responded for {seconds} s.",
+        "If it stays frozen, restart it."
+    );
 
     private const int CatchUpSeconds = 3;
 
@@ -21,6 +25,10 @@ internal sealed record SwitchFacts(List<Finding> Findings, string? ReasonToCopy 
         : $"but a rollback would copy everything: {ReasonToCopy}";
 
     public Finding[] Check() => [.. Findings, .. RollbackWaits.When(Delay is not null, Delay?.TrimEnd('.'))];
+
+    /// <summary>This precedes all other questions to the older version, which would wait.</summary>
+    public static Finding[] CheckResponse(string version, bool isFrozen) =>
+        TargetFrozen.When(isFrozen, version, Server.FrozenSeconds);
 
     /// <summary>What the older version must do before it can take the clients, or null.</summary>
     public static string? FindDelay(ServerPair servers)

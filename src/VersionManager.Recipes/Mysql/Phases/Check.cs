@@ -12,11 +12,6 @@ namespace VersionManager.Recipes.Mysql.Phases;
 /// <summary>The check hook: names what cannot be copied, and what will change.</summary>
 internal sealed class Check(ServerPair servers)
 {
-    public static readonly Rule TargetFrozen = Rule.Refusal(
-        "Version {version} has not responded for {seconds} s.",
-        "If it stays frozen, restart it."
-    );
-
     public Decision Run(CopyHistory history)
     {
         DateTime started = File.GetLastWriteTimeUtc(servers.TargetState.Started);
@@ -76,7 +71,7 @@ internal sealed class Check(ServerPair servers)
     {
         Hook hook = servers.Hook;
         if (!servers.Cutover.IsForward)
-            TargetFrozen.When(servers.TargetServer.IsFrozen(), servers.Cutover.To, Server.FrozenSeconds).Require();
+            SwitchFacts.CheckResponse(servers.Cutover.To, servers.TargetServer.IsFrozen()).Require();
         servers.RepairAccounts();
         StartRules.CheckKinds(servers.Source.Dialect, servers.Target.Dialect).Require();
         // At once, so that it precedes every query that opens a view.

@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Servers;
 
 namespace VersionManager.Recipes.Mysql.Phases;
@@ -21,7 +22,7 @@ internal sealed class FreezeWatch : IDisposable
                 Thread.Sleep(TimeSpan.FromSeconds(1));
             if (_isDisposed)
                 return;
-            servers.Hook.Readiness(false, $"{Check.TargetFrozen.Of(servers.Cutover.To, Server.FrozenSeconds)}", isStalled: true);
+            servers.Hook.Readiness(false, $"{SwitchFacts.CheckResponse(servers.Cutover.To, isFrozen: true)[0]}", isStalled: true);
             // The hook's other threads wait for the follower. The exit also ends their snapshot of the source.
             Environment.Exit(0);
         }
