@@ -4,7 +4,8 @@ namespace VersionManager.ProxyService.Handovers;
 internal static class StandInText
 {
     // The commands run as root, so they get nothing from the unit's files, which the service's account may be able to write.
-    // The prefix + exempts them from NoExecPaths, which stops a server that a later drop-in names.
+    // The prefix + exempts them from NoExecPaths, which stops a server that a later drop-in names. That setting skips every
+    // path that another one mounts, as ProtectSystem does with /usr.
     private const string Service = """
         [Service]
         Type=oneshot
@@ -20,6 +21,9 @@ internal static class StandInText
         RuntimeDirectoryPreserve=yes
         StandardOutput=journal
         StandardError=journal
+        ProtectSystem=no
+        ReadOnlyPaths=
+        ReadWritePaths=
         ExecPaths=
         NoExecPaths=/
         ExecCondition=
