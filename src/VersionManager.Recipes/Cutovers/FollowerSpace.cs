@@ -29,6 +29,13 @@ internal readonly record struct FollowerSpace(long Free, long Total)
     /// <summary>Why replication must end, as a clause that follows "because"; null while there is enough space.</summary>
     public string? EndReason => IsExhausted ? $"the active version's disk had only {CopyMeter.Size(Free)} free" : null;
 
+    /// <summary>The same for a disk as it will be after an upgrade.</summary>
+    public string? Forecast =>
+        IsExhausted
+            ? $"the disk will have about {CopyMeter.Size(Math.Max(0, Free))} free, and the old version does not follow below "
+                + CopyMeter.Size(Reserve)
+            : null;
+
     /// <summary>The alert that precedes the end, and stays after it; null while there is enough space.</summary>
     public string? Warning(string application, string older) =>
         IsLow

@@ -53,15 +53,7 @@ public abstract class FollowerStory(bool isMariadb) : MysqlStory
 
     protected async Task WhileFrozenAsync(Func<Task> action)
     {
-        try
-        {
-            using IDisposable frozen = Old.Freeze();
-            await action();
-        }
-        finally
-        {
-            // nsenter suspends itself with its child, and would never notice that one's exit.
-            Tool.Run("pkill", "-CONT", "-f", $"^nsenter --target {Old.PathOf("").Split('/')[2]} ");
-        }
+        using IDisposable frozen = Old.Freeze();
+        await action();
     }
 }

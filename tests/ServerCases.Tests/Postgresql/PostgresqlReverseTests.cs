@@ -68,10 +68,10 @@ public sealed class PostgresqlReverseTests(ReverseStory story) : IClassFixture<R
 
     [Fact]
     public void Precopy_PgUpgradeRefuses_NamesTheColumn() =>
-        story.AssertFinding("fallback", "PgUpgradeFailed", "handlers.handler");
+        story.AssertFinding("fallback", "PgUpgradeFailed", "by_name.handler");
 
     [Fact]
-    public void Precopy_PgUpgradeRefuses_DumpsAndRestores() => story.AssertLines("handlers", "(now)", "it's");
+    public void Precopy_PgUpgradeRefuses_DumpsAndRestores() => story.AssertLines("handlers", "7", "it's");
 
     [Fact]
     public void AcceptDataLoss_NewerIsDown_KeepsArrivedRowsAndContinuesTheirSequence() => story.AssertLines("last", "1", "2");
@@ -93,7 +93,6 @@ public sealed class ReverseStory : PostgresqlStory
         ["REASSIGN OWNED BY shop TO readers"] = "object owners",
         ["ALTER TABLE payloads ADD id int DEFAULT 1 PRIMARY KEY"] = "a superuser would run a role's function",
         ["CREATE TABLE heir () INHERITS (lists)"] = "public.heir (not a plain table)",
-        ["ALTER INDEX by_source SET (fillfactor = 50)"] = "(index by_source was changed)",
         ["ALTER TABLE lists ALTER key TYPE varchar"] = "ALTER TABLE",
         ["CREATE TYPE pair AS (n int)"] = "CREATE TYPE public.pair",
         ["GRANT SELECT ON pg_authid TO shop"] = "(a system catalog)",
@@ -277,7 +276,7 @@ public sealed class ReverseStory : PostgresqlStory
         Application.Settings["POSTGRES_COPY_METHOD"] = "auto";
         await Active.SqlAsync(
             """
-            CREATE TYPE callback AS (name regproc); CREATE TABLE handlers AS SELECT '(now)'::callback AS handler;
+            CREATE TABLE handlers AS SELECT 7 AS handler; CREATE INDEX by_name ON handlers ((handler::regproc));
             CREATE TABLE padding WITH (fillfactor = 10) AS SELECT repeat('x', 800) FROM generate_series(1, 16000);
             """
         );

@@ -191,9 +191,10 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
         await RunOnBothAsync("SELECT lo_unlink(1001)");
     }
 
-    // A crash empties unlogged tables.
+    // A crash empties unlogged tables, and advances the sequences that were used since the last checkpoint.
     private async Task CrashBackendAsync()
     {
+        await _switched.Active.SqlAsync("CHECKPOINT");
         await _switched.Active.CrashBackendAsync(() => _switched.FollowAsync());
         await _switched.Active.SqlAsync("INSERT INTO cache VALUES ('kept')");
     }

@@ -142,7 +142,7 @@ public sealed class PostgresqlReplicationTests
         Expect("ReverseReplicationUnsafe", MethodDecision.WayBack("1.0", null, "a bug", roomy));
         Says("because it is off", MethodDecision.WayBack("1.0", "it is off", "a bug", roomy));
         Says("1.0 will follow", MethodDecision.WayBack("1.0", null, null, roomy));
-        Expect("NoSpaceToFollow", MethodDecision.WayBack("1.0", null, null, roomy with { Free = 80 << 20 }));
+        Expect("NoQuickRollback", MethodDecision.WayBack("1.0", null, null, roomy with { Free = 80 << 20 }));
     }
 
     [Theory]

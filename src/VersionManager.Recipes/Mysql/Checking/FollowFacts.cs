@@ -1,5 +1,4 @@
 using VersionManager.Recipes.Cutovers;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Rules;
 
@@ -33,11 +32,7 @@ internal sealed record FollowFacts(FollowerSpace Space, List<string> NewPlugins,
 
     public Finding[] Check() =>
         [
-            .. NoQuickRollback.When(
-                Space.IsExhausted,
-                $"the disk will have about {CopyMeter.Size(Space.Free)} free, and the old version does not follow below "
-                    + CopyMeter.Size(Space.Reserve)
-            ),
+            .. NoQuickRollback.When(Space.IsExhausted, Space.Forecast),
             .. NoQuickRollback.When(NewPlugins is not [], $"the old version lacks the plugins {Names.List(NewPlugins)}"),
             .. NoQuickRollback.When(AlwaysCopies, "MYSQL_FULL_COPY is set"),
         ];

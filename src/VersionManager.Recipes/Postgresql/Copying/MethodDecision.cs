@@ -1,5 +1,4 @@
 using VersionManager.Recipes.Cutovers;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
@@ -22,10 +21,7 @@ internal static class MethodDecision
         "The rollback copies everything, because the materialized views refreshed in database {name} exceed "
             + "POSTGRES_PAUSE_COPY_MB."
     );
-    public static readonly Rule NoSpaceToFollow = Rule.Warning(
-        "A rollback will copy everything, because the copy leaves about {free} free, and following needs {reserve}.",
-        "Add disk space first."
-    );
+    public static readonly Rule NoQuickRollback = Rule.Warning("There will be no quick rollback, because {reason}.");
     public static readonly Rule FollowerRejectsChange = Rule.Warning(
         "The rollback copies everything, because version {version} {reason}."
     );
@@ -41,8 +37,8 @@ internal static class MethodDecision
             return Finding.Fact(PlanTopic.Rollback, $"a rollback will copy everything, because {obstacle}");
         if (bug is not null)
             return ReverseReplicationUnsafe.Of(bug);
-        return space.IsExhausted
-            ? NoSpaceToFollow.Of(CopyMeter.Size(Math.Max(0, space.Free)), CopyMeter.Size(space.Reserve))
+        return space.Forecast is string shortage
+            ? NoQuickRollback.Of(shortage)
             : Finding.Fact(PlanTopic.Rollback, $"version {older} will follow by reverse replication, so a rollback is quick");
     }
 
