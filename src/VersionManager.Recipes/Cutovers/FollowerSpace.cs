@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Cutovers;
 
@@ -13,7 +14,7 @@ internal readonly record struct FollowerSpace(long Free, long Total)
     /// <summary>Replication ends below this many free bytes.</summary>
     public long Reserve => Math.Min(Total / 5, 1L << 30);
 
-    public bool IsExhausted => Free < Reserve;
+    public bool IsExhausted => Total > 0 && Free < Reserve;
 
     private bool IsLow => Free < Math.Min(Total / 3, 4L << 30);
 
@@ -25,6 +26,23 @@ internal readonly record struct FollowerSpace(long Free, long Total)
             .Select(drive => new FollowerSpace(drive.AvailableFreeSpace, drive.TotalSize))
             .DefaultIfEmpty()
             .MinBy(space => space.Free - space.Reserve);
+
+    /// <summary>A disk that a rollback may fill until 32 MB are left, because the operator may have no other way out.</summary>
+    public static FollowerSpace OfRollback(long free) => new(free, 5 * (32 << 20));
+
+    /// <summary>Like <see cref="Of"/>, but without a limit if the older version has another disk, with more space.</summary>
+    /// <param name="hook">Has the variable that names those folders.</param>
+    /// <param name="folders">The active version's.</param>
+    public static FollowerSpace SharedWithFollower(Hook hook, params IEnumerable<string> folders)
+    {
+        string? state = hook["VM_PREDECESSOR_STATE"];
+        string[] older = Directory.Exists(state) ? Directory.GetDirectories(state) : [];
+        return Of(folders).IfShared([.. older.Where(Directory.Exists).Select(Files.FreeBytes)]);
+    }
+
+    /// <summary>Datasets of one pool have their own device numbers, so the free space tells whether a disk is shared.</summary>
+    public FollowerSpace IfShared(long[] freeForFollower) =>
+        freeForFollower is not [] && freeForFollower.Min() > Free + (256 << 20) ? default : this;
 
     /// <summary>Why replication must end, as a clause that follows "because"; null while there is enough space.</summary>
     public string? EndReason => IsExhausted ? $"the active version's disk had only {CopyMeter.Size(Free)} free" : null;

@@ -126,6 +126,7 @@ public abstract class LiveServerStory(bool isMariadb) : FollowerStory(isMariadb)
         await Application.SetRoleAsync(Old, isActive: true);
         Record("after the activation", await DescribeFollowerAsync());
         await Application.SetRoleAsync(Old, isActive: false);
+        Record("reverted", Readiness.Of(await Application.FollowAsync()));
         (await Application.FollowAsync(rebuilds: true)).Require("rebuild");
         await Application.SetRoleAsync(Old, isActive: true);
         Record("after a good rebuild", await DescribeFollowerAsync());

@@ -90,6 +90,10 @@ public abstract class LiveServerTests(LiveServerStory story)
     public void Rebuild_ReplacesTheCopy_OnlyOnceVerified(string step, string data) => Assert.Equal(data, story[step]);
 
     [Fact]
+    public void Follow_AfterARevert_StillKnowsOfUnloggedWrites() =>
+        Assert.Contains("sql_log_bin", story.Get<Readiness>("reverted").Message);
+
+    [Fact]
     public void Rollback_AfterARestoreWithoutOurAccount_ServesTheData() => Assert.Equal("1\n2", story["restored"]);
 
     private void AssertNotReady(string step, string id)

@@ -138,8 +138,8 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
         await _switched.SwitchAsync("2.0");
         foreach (Guest guest in (Guest[])[_switched.Active, _control.Active])
         {
-            await guest.DumpAsync("pg_dump", "--schema=imported", "--no-publications", "--file=/tmp/imported.sql");
-            await guest.DumpAsync("pg_dump", "--schema=reported", "--clean", "--file=/tmp/reported.sql");
+            await guest.DumpAsync("pg_dump", "--schema=imported", "--no-publications", "--file=/run/shared/imported.sql");
+            await guest.DumpAsync("pg_dump", "--schema=reported", "--clean", "--file=/run/shared/reported.sql");
         }
     }
 
@@ -236,7 +236,7 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
 
     private async Task RestoreViewAndRebuildAsync()
     {
-        await RunOnBothAsync("\\include /tmp/reported.sql");
+        await RunOnBothAsync("\\include /run/shared/reported.sql");
         Readiness report = Readiness.Of(await _switched.FollowAsync());
         Assert.True(report is { Ready: false, NeedsRebuild: true, LagBytes: null }, $"{report}");
         Assert.Contains("DROP VIEW reported.sizes", report.Message);

@@ -141,7 +141,7 @@ internal sealed class WeekScripts
     // The story has dumped the schema "imported".
     private string Restore() =>
         $"""
-            \! sed s/imported/{_app}_restored/g /tmp/imported.sql >/tmp/restored.sql
+            \! sed s/imported/{_app}_restored/g /run/shared/imported.sql >/tmp/restored.sql
             {Pick("\\include /tmp/restored.sql", "BEGIN;\n\\include /tmp/restored.sql\nCOMMIT;")}
             """;
 }

@@ -44,6 +44,10 @@ public sealed class MysqlFollowerTests
     public void Follower_NeedsTheReserve_AfterCatchingUp(long free, long missed, string ids) =>
         Assert.Equal(ids, FollowerDisk.Check("1.0", new FollowerSpace(free, 1000), missed).Ids());
 
+    [Fact]
+    public void Disk_RollbackBelowTheFollowersReserve_IsAccepted() =>
+        Assert.Empty(FollowerDisk.Check("1.0", FollowerSpace.OfRollback(900 << 20), missedBytes: 0));
+
     [Theory]
     [InlineData(200, "", false, "")]
     [InlineData(199, "", false, "NoQuickRollback")]

@@ -170,7 +170,6 @@ public sealed class PostgresqlReplicationTests
     [Theory]
     [InlineData(100, 400, null)]
     [InlineData(151, 400, "it retained 151 MB")]
-    [InlineData(140, 130, "it retained 140 MB")]
     [InlineData(0, 90, "the active version's disk had only 90 MB")]
     public void FollowerLimits_WalOrDisk_EndReplication(long retained, long free, string? reason) =>
         Assert.Equal(

@@ -16,4 +16,15 @@ public sealed class FollowerSpaceTests
         var space = new FollowerSpace(freeMegabytes << 20, totalMegabytes << 20);
         Assert.Equal((warns, ends), (space.Warning("db", "1.0") is not null, space.EndReason is not null));
     }
+
+    [Theory]
+    [InlineData(new long[0], true)]
+    [InlineData(new long[] { 91 }, true)]
+    [InlineData(new long[] { 5_000, 90 }, true)]
+    [InlineData(new long[] { 5_000 }, false)]
+    public void IfShared_FollowerHasItsOwnDisk_GoesOn(long[] freeForFollower, bool ends)
+    {
+        FollowerSpace space = new FollowerSpace(90 << 20, 480 << 20).IfShared([.. freeForFollower.Select(free => free << 20)]);
+        Assert.Equal((ends, ends), (space.Warning("db", "1.0") is not null, space.IsExhausted));
+    }
 }

@@ -114,10 +114,7 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
             + (servers.Cutover.IsForward ? 0 : new DataExchange(servers.TargetState).BuiltBytes);
         return new(reason, obstacle, obstacle is null ? physical.Size : Catalog.Size(servers.Source), free)
         {
-            Reserve = Math.Max(
-                PhysicalCopy.Reserve,
-                servers.Cutover.IsForward ? 0 : FollowerSpace.Of(servers.TargetState.Data).Reserve
-            ),
+            Reserve = Math.Max(PhysicalCopy.Reserve, servers.Cutover.IsForward ? 0 : new FollowerDisk(servers).Space.Reserve),
             Lock = servers.Dialect.LockedEngines is []
                 ? null
                 : (servers.Source.Column(WithoutSnapshots), Options.LockSeconds.Number(servers.Hook)),

@@ -14,17 +14,17 @@ internal sealed record FollowFacts(FollowerSpace Space, List<string> NewPlugins,
 
     public static FollowFacts Observe(ServerPair servers, long copiedBytes)
     {
-        FollowerSpace data = FollowerSpace.Of(servers.TargetState.Data);
+        FollowerSpace data = FollowerSpace.SharedWithFollower(servers.Hook, servers.TargetState.Data);
         FollowerSpace[] disks =
         [
             data with
             {
                 Free = Math.Max(0, data.Free - copiedBytes),
             },
-            FollowerSpace.Of(servers.Hook.Require("VM_STATE").Split(':')),
+            FollowerSpace.SharedWithFollower(servers.Hook, servers.Hook.Require("VM_STATE").Split(':')),
         ];
         return new(
-            disks.MinBy(disk => disk.Free - disk.Reserve),
+            disks.FirstOrDefault(disk => disk.IsExhausted),
             [.. servers.Target.Column(VersionFacts.AddedPlugins).Except(servers.Source.Column(VersionFacts.Plugins))],
             Options.FullCopy.Text(servers.Hook) == "yes"
         );

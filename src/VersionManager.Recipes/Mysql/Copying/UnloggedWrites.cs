@@ -26,7 +26,16 @@ internal sealed class UnloggedWrites(ServerPair servers)
                     + "Wait for it, or set MYSQL_IGNORE_UNLOGGED."
             );
         copy();
-        Files.Replace(_state["copied"], start);
+        Files.Replace(servers.CopyMarker("copied"), start);
+    }
+
+    /// <summary>Runs the step that makes a new copy final.</summary>
+    public void Keep(Action keep)
+    {
+        string start = Files.ReadOrEmpty(servers.CopyMarker("copied"));
+        keep();
+        if (start != "")
+            Files.Replace(servers.CopyMarker("copied"), start);
     }
 
     public void AssertNone()
@@ -50,7 +59,7 @@ internal sealed class UnloggedWrites(ServerPair servers)
         // What the operator has chosen to ignore must not force a copy once the option is removed.
         if (!_isIgnored && Seconds(time) > Stored("unlogged"))
             Files.Replace(_state["unlogged"], time);
-        return Math.Max(Seconds(time), Stored("unlogged")) > Stored("copied");
+        return Math.Max(Seconds(time), Stored("unlogged")) > Seconds(Files.ReadOrEmpty(servers.CopyMarker("copied")));
     }
 
     private static decimal Seconds(string text) => text == "" ? 0 : decimal.Parse(text, CultureInfo.InvariantCulture);

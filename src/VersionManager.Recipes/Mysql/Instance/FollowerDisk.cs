@@ -20,14 +20,19 @@ internal sealed class FollowerDisk(ServerPair servers)
     /// <summary>The active version's disks. A rollback may be meant to leave those, so it needs only the target's.</summary>
     public FollowerSpace Space =>
         servers.Hook["VM_PHASE"] == "follow"
-            ? FollowerSpace.Of(servers.Hook.Require("VM_STATE").Split(':'))
-            : FollowerSpace.Of(servers.TargetState.Data);
+            ? FollowerSpace.SharedWithFollower(servers.Hook, servers.Hook.Require("VM_STATE").Split(':'))
+            : FollowerSpace.OfRollback(Files.FreeBytes(servers.TargetState.Data));
 
     /// <summary>The follower writes what it has missed to its relay log, its binary log and its tables.</summary>
     public static Finding[] Check(string version, FollowerSpace space, long missedBytes)
     {
         long needed = space.Reserve + 3 * missedBytes;
-        return NoSpaceToFollow.When(space.Free < needed, version, CopyMeter.Size(space.Free), CopyMeter.Size(needed));
+        return NoSpaceToFollow.When(
+            space.Total > 0 && space.Free < needed,
+            version,
+            CopyMeter.Size(space.Free),
+            CopyMeter.Size(needed)
+        );
     }
 
     public static void ForgetEnd() => File.Delete(EndFile);

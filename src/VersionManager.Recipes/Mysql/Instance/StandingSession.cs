@@ -9,6 +9,8 @@ namespace VersionManager.Recipes.Mysql.Instance;
 /// </summary>
 internal sealed class StandingSession(Options options)
 {
+    private const string Hosts = "'localhost', '127.0.0.1', '169.254.77.1'";
+
     private readonly Lock _lock = new();
     private Session? _session;
     private List<string> _accountRows = [];
@@ -62,7 +64,7 @@ internal sealed class StandingSession(Options options)
         foreach (string table in server.Dialect.Choose<string[]>(() => ["user", "global_grants"], () => ["global_priv"]))
         {
             server.Read(
-                $"SELECT * FROM mysql.{table} WHERE user = '{Server.Account}'",
+                $"SELECT * FROM mysql.{table} WHERE user = '{Server.Account}' AND host IN ({Hosts})",
                 row => statements.Add($"REPLACE mysql.{table} SET {string.Join(", ", Assignments(row))}")
             );
         }

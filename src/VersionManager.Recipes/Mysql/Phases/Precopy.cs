@@ -78,9 +78,13 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
     {
         if (!File.Exists(servers.TargetState.Unverified))
             return;
-        if (!isEqual)
-            servers.Dispose();
-        servers.TargetState.Send(isEqual ? ManagerCommands.KeepCopy : ManagerCommands.RevertCopy, servers.Hook);
+        if (isEqual)
+        {
+            new UnloggedWrites(servers).Keep(() => servers.TargetState.Send(ManagerCommands.KeepCopy, servers.Hook));
+            return;
+        }
+        servers.Dispose();
+        servers.TargetState.Send(ManagerCommands.RevertCopy, servers.Hook);
     }
 
     /// <summary>Restarts the target's server.</summary>

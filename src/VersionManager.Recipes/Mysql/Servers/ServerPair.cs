@@ -75,6 +75,9 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
         return repaired.Contains(true);
     }
 
+    /// <summary>A file about the target's data. A copy that may still be reverted has its own.</summary>
+    public string CopyMarker(string name) => new Options(Hook).State[File.Exists(TargetState.Unverified) ? $"new-{name}" : name];
+
     /// <summary>Closes the sessions. The next use opens them again.</summary>
     public void Dispose()
     {

@@ -17,14 +17,15 @@ internal sealed class Rewordings(ServerPair servers)
         """;
 
     private readonly string _known = new Options(servers.Hook).State["reworded"];
-    private readonly string _newCopy = new Options(servers.Hook).State["uncompared-copy"];
+
+    private string NewCopy => servers.CopyMarker("uncompared-copy");
 
     /// <summary>Runs a full copy, whose first comparison may then find rewordings.</summary>
     public void ExpectFrom(Action copy)
     {
         string before = SourceChanges();
         copy();
-        Files.Replace(_newCopy, before, isDurable: false);
+        Files.Replace(NewCopy, before, isDurable: false);
     }
 
     /// <summary>Returns the names of those differences that are only rewordings.</summary>
@@ -34,9 +35,9 @@ internal sealed class Rewordings(ServerPair servers)
             .Where(one => one.Wordings is not null)
             .ToDictionary(one => one.Name, one => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(one.Wordings!))));
         // The copy may have missed a change that a client made meanwhile.
-        if (hashes.Count > 0 && Files.ReadOrEmpty(_newCopy) == SourceChanges() && servers.Target.Value(ClientChanges) == "")
+        if (hashes.Count > 0 && Files.ReadOrEmpty(NewCopy) == SourceChanges() && servers.Target.Value(ClientChanges) == "")
             Files.Replace(_known, string.Join('\n', hashes.Values));
-        File.Delete(_newCopy);
+        File.Delete(NewCopy);
         HashSet<string> known = [.. Files.ReadOrEmpty(_known).Split('\n')];
         return [.. hashes.Keys.Where(name => known.Contains(hashes[name]))];
     }

@@ -16,12 +16,12 @@ internal static class FollowerLimits
     // A hook has the current options, and the instance manager only those of its start.
     private const string WalLimitFile = $"{Options.Sockets}/rollback-wal-bytes";
 
-    /// <summary>The fullest file system of this guest's data, WAL and tablespaces.</summary>
+    /// <summary>The fullest file system of this guest's data, WAL and tablespaces, if the follower shares it.</summary>
     public static FollowerSpace Space(Options options)
     {
         string links = Path.Join(options.Data, "pg_tblspc");
         string[] tablespaces = Directory.Exists(links) ? Directory.GetFileSystemEntries(links) : [];
-        return FollowerSpace.Of([options.Data, Path.Join(options.Data, "pg_wal"), .. tablespaces]);
+        return FollowerSpace.SharedWithFollower(options.Hook, [options.Data, Path.Join(options.Data, "pg_wal"), .. tablespaces]);
     }
 
     /// <summary>Gives the instance manager a hook's limit of WAL.</summary>
@@ -34,7 +34,7 @@ internal static class FollowerLimits
 
     /// <summary>Why replication must end, as a clause; null while it may go on.</summary>
     public static string? Decide(long retainedWal, long walLimit, FollowerSpace space) =>
-        retainedWal > Math.Min(walLimit, space.Free)
+        retainedWal > walLimit
             ? $"it retained {CopyMeter.Size(retainedWal)} of WAL, more than POSTGRES_ROLLBACK_WAL_MB or the free space"
             : space.EndReason;
 
@@ -63,7 +63,7 @@ internal static class FollowerLimits
             """;
         long limit = long.TryParse(Files.ReadOrEmpty(WalLimitFile), out long published) ? published : options.RollbackWalBytes;
         return session.Query(Retained, row => row.GetInt64(0), Slots) is [long retained]
-            ? Decide(retained, limit, Space(options))
+            ? Decide(retained, Math.Min(limit, Files.FreeBytes(Path.Join(options.Data, "pg_wal"))), Space(options))
             : null;
     }
 
