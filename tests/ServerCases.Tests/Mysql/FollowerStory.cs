@@ -1,5 +1,3 @@
-using VersionManager.TestNetwork;
-
 namespace VersionManager.ServerCases.Mysql;
 
 /// <summary>A story in which 1.0 follows 2.0, and gets into trouble. The table app.large makes a rebuild last.</summary>
