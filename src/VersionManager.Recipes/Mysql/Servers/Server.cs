@@ -35,8 +35,9 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
     }
 
     /// <summary>Whether the account or its privileges are gone, or it or its host is blocked.</summary>
+    /// <remarks>MySQL picks a random plugin for an unknown account, and reports error 1524 if that is not loaded.</remarks>
     public static bool IsDenial(HookException? error) =>
-        error?.InnerException is MySqlException { Number: 1045 or 1129 or 1130 or 1227 or 1698 or 3118 or 4151 };
+        error?.InnerException is MySqlException { Number: 1045 or 1129 or 1130 or 1227 or 1524 or 1698 or 3118 or 4151 };
 
     /// <summary>Returns the error, or null.</summary>
     public HookException? TryLogIn()
