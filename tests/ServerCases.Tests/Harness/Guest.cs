@@ -94,7 +94,7 @@ public sealed class Guest : IAsyncDisposable
         await KillAsync();
     }
 
-    /// <summary>Suspends the guest's processes, as a frozen cgroup or a hung disk would, until the result is disposed of.</summary>
+    /// <summary>Suspends the guest's processes, as a hung disk would, until the result is disposed of.</summary>
     public IDisposable Freeze()
     {
         Signal("-STOP");
