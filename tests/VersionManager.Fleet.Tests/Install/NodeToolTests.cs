@@ -24,11 +24,11 @@ public sealed partial class NodeToolTests
         select File.ReadAllText(file)
     );
 
-    // Only tests give the daemon a network namespace to enter.
+    // Only tests give the daemon a network namespace to enter, and it runs systemctl only where systemd runs.
     [Fact]
     public void Programs_AreThoseThatTheDaemonRuns() =>
         Assert.Equal(
-            NamesIn(Program()).Except(["nsenter"]),
+            NamesIn(Program()).Except(["nsenter", "systemctl"]),
             NodeTool.All.Where(tool => tool.Libraries.Count == 0).Select(tool => tool.Program).Order(StringComparer.Ordinal)
         );
 
