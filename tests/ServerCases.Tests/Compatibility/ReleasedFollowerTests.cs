@@ -82,7 +82,7 @@ public sealed class ReleasedFollowerStory : PostgresqlStory
         await Active.SqlAsync("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
         Record("standby", await Application.GuestsOf("2.0")[1].StartRebuild(Application.Members).FinishAsync());
         (await Application.FollowAsync(rebuilds: true)).Require("rebuild");
-        await Application.FollowUntilAsync();
+        await Application.FollowUntilAsync(report => report.Warning?.Contains("[SlotNeedsReset]") == true);
         await Active.SqlAsync("INSERT INTO notes VALUES (1)");
         await Application.GuestsOf("1.0")[1].WaitForRowAsync("TABLE notes");
         Record("cron", await Older.SqlAsync("SELECT extname FROM pg_extension WHERE extname ~ 'cron'"));

@@ -180,7 +180,7 @@ public sealed partial class PostgresqlConsumersTests(PostgresqlConsumersTests.St
 
         private async Task ObserveFollowerAsync()
         {
-            await _application.FollowUntilAsync();
+            await _application.FollowUntilAsync(report => report.Warning?.Contains("[SlotNeedsReset]") == true);
             await Older.WaitForRowAsync("SELECT 1 FROM notes WHERE note = 'mistake'");
             string file = (await Older.SqlAsync("SELECT pg_walfile_name(pg_switch_wal())")).Single();
             await Wait.UntilSlowAsync(() =>

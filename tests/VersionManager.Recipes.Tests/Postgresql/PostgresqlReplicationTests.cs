@@ -105,6 +105,7 @@ public sealed class PostgresqlReplicationTests
         ];
         Assert.All(cases, row => Expect(row.Ids, ConsumerDecision.Findings(Up(), row.Facts)));
         Assert.All(cases, row => Expect(row.IfAccepted, ConsumerDecision.Findings(Up("feed", "feed_reset"), row.Facts)));
+        Says("A rollback is refused until", ConsumerDecision.Findings(Up(), feed));
         Assert.Equal(63, ConsumerDecision.NameOnTarget(new(slot with { Name = new('a', 63) }, 0, 0)).Length);
     }
 

@@ -71,7 +71,8 @@ internal static class ConsumerDecision
     public static readonly Rule SlotContinues = Rule.Warning(
         "Replication slot {name} continues at its confirmed position.",
         "Unconfirmed transactions arrive again, with other LSNs and without logical messages. The consumer must not filter by "
-            + "origin, or it misses them. It also sees the schema vmproxy_cutover."
+            + "origin, or it misses them. It also sees the schema vmproxy_cutover. A rollback is refused until "
+            + "POSTGRES_ACCEPT_CHANGES has the slot's name with the suffix _reset."
     );
 
     /// <summary>
