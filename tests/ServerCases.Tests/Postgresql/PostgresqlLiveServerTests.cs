@@ -56,7 +56,8 @@ public sealed class PostgresqlLiveServerTests(LiveServerStory story) : IClassFix
     public void Stop_FollowerDoesNotConfirm_IsClean(string follower) => story.AssertLines($"unlogged after {follower}", "kept");
 
     [Fact]
-    public void Follow_FollowerIsFrozen_IsNotReady() => story.AssertContains("frozen", "Ready = False", "does not respond");
+    public void Follow_FollowerIsFrozen_IsNotReady() =>
+        story.AssertContains("frozen", "Ready = False", "does not respond. [LoginFails]");
 
     [Fact]
     public void Follow_FollowerFreezesDuringTheHook_IsNotReady() =>

@@ -99,9 +99,10 @@ internal sealed class Server
                     )[0];
                     return server;
                 }
-                catch (NoResponseException error)
+                // A server that is frozen, starting or stopping has not looked at the password.
+                catch (HookException error) when (error is NoResponseException or SqlException { State: "57P03" })
                 {
-                    throw new HookException($"{LoginFails.Of(version, error.Message)}");
+                    throw new HookException($"{(LoginFails with { Remedy = null }).Of(version, error.Message)}");
                 }
                 catch (HookException error)
                 {
