@@ -94,16 +94,17 @@ public sealed class ComparisonStory : ClusterStory
     private static async Task DamageAsync(Guest guest, string text, string replacement)
     {
         string path = $"{guest.Node.StateFolder(guest.Version)}/member/snap/db";
-        string contents = "";
-        // Unlike .NET, cp and dd ignore etcd's lock.
+        bool hasWritten = false;
+        // A commit moves the page, so this repeats until no intact text is left. Unlike .NET, cp and dd ignore etcd's lock.
         await Wait.UntilSlowAsync(async () =>
         {
             await guest.RunAsync(["cp", $"{guest.Release.State[0]}/member/snap/db", "/tmp/db"]);
-            contents = await File.ReadAllTextAsync(guest.PathOf("/tmp/db"), Encoding.Latin1);
-            return contents.Contains(text, StringComparison.Ordinal);
+            MatchCollection matches = Regex.Matches(await File.ReadAllTextAsync(guest.PathOf("/tmp/db"), Encoding.Latin1), text);
+            foreach (Match match in matches)
+                Tool.Run("dd", [$"of={path}", "bs=1", $"seek={match.Index}", "conv=notrunc", "status=none"], replacement);
+            hasWritten |= matches.Count > 0;
+            return hasWritten && matches.Count == 0;
         });
-        foreach (Match match in Regex.Matches(contents, text))
-            Tool.Run("dd", [$"of={path}", "bs=1", $"seek={match.Index}", "conv=notrunc", "status=none"], replacement);
     }
 
     private async Task AbortForDivergedMembersAsync()
