@@ -74,7 +74,10 @@ public abstract class LiveServerTests(LiveServerStory story)
     [Theory]
     [MemberData(nameof(Statements))]
     public void Rebuild_ClientWaits_SaysThatItGaveWay(string statement) =>
-        Assert.Matches(@"given way.*waiting for the table app\.large", story[$"rebuild in {statement}"]);
+        Assert.Matches(
+            statement == LiveServerStory.Flush ? "given way.*a flush" : @"given way.*the table app\.large",
+            story[$"rebuild in {statement}"]
+        );
 
     [Fact]
     public void Dump_InARebuild_NamesNothingOfOurs() => Assert.DoesNotContain("vmproxy", story["dump"]);

@@ -105,9 +105,11 @@ internal sealed class FollowerGuard(Options options, StandingSession session)
         foreach (TableLock held in _blocking.Intersect(earlier).DistinctBy(held => held.Thread))
         {
             ServerThread holder = threads.Single(thread => thread.Id == held.Thread);
+            // The server does not show which tables a flush waits for.
+            string wanted = threads.Exists(thread => thread.AwaitsFlush) ? "a flush of its tables" : $"the table {held.Table}";
             // A comparison tries the table again. A copy cannot, and may be stuck in sending its rows.
             if (holder.IsOfOtherVersion)
-                Disconnect(server, holder, $"a client's statement was waiting for the table {held.Table}");
+                Disconnect(server, holder, $"a client's statement was waiting for {wanted}");
             else
                 server.Kill(holder.Id, "QUERY");
         }

@@ -12,6 +12,8 @@ internal sealed record ServerThread(string Id, string User, string Host, string 
 
     public bool IsWriting => State is "Writing to net" or "Sending to client";
 
+    public bool AwaitsFlush => !IsOwn && State == "Waiting for table flush";
+
     public bool IsWaitingClient => !IsOwn && State.Split(' ') is ["Waiting", "for", .., "lock" or "flush"];
 
     public static List<ServerThread> Of(Session server) =>

@@ -33,7 +33,7 @@ internal sealed record TableLock(string Thread, string Table, string Type, bool 
             select request.Table,
         ];
         // FLUSH TABLES requests no lock, but waits until every table is closed.
-        bool isFlushing = threads.Exists(thread => thread is { IsOwn: false, State: "Waiting for table flush" });
+        bool isFlushing = threads.Exists(thread => thread.AwaitsFlush);
         return
         [
             .. from held in locks
