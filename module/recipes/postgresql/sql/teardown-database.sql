@@ -8,9 +8,17 @@ FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subname = 'vmpr
 SELECT count(*) > 0 AS installed FROM pg_namespace n JOIN pg_roles r ON r.oid = nspowner
 WHERE nspname = 'vmproxy_cutover' AND rolsuper AND to_regclass('vmproxy_cutover.identities') IS NOT NULL \gset
 \if :installed
-    BEGIN;
-    \ir reveal.sql
-    COMMIT;
+    -- Like reveal.sql. Operators run this file by itself.
+    SELECT to_regproc('vmproxy_cutover.forget_dropped') IS NOT NULL AS is_hidden \gset
+    \if :is_hidden
+        BEGIN;
+        CALL vmproxy_cutover.forget_dropped();
+        CALL vmproxy_cutover.reveal(NULL);
+        DELETE FROM pg_depend
+        WHERE deptype = 'e' AND refobjid = (SELECT oid FROM pg_extension WHERE extname = 'plpgsql')
+            AND (pg_identify_object(classid, objid, 0)).identity ~ '^vmproxy_cutover';
+        COMMIT;
+    \endif
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_start;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_rewrite;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_ddl;
