@@ -168,6 +168,10 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
 
         Invoke-PackageUpgrade
 
+        # The suspended clients reconnect once.
+        Set-WorkloadStage $demo 'package upgrade' -Switches 1
+        Wait-Workload $demo
+        Suspend-Workload $demo
         Invoke-Host $machine 'pgrep -x mariadbd' | Should -Not -Be $servers
         Invoke-Host $machine 'pgrep -cx mariadbd' | Should -Be 1
         Invoke-Sql $web 'INSERT app.t VALUES (2); SELECT * FROM app.t' | Should -Be 1, 2

@@ -92,7 +92,7 @@ public sealed class CarryStory : PostgresqlStory
             "SELECT rolcanlogin, rolcreaterole, has_table_privilege(oid, 'orders', 'INSERT') FROM pg_roles WHERE rolname ~ '^it'";
         await Older.WaitForRowAsync(NewRole);
         Record("new role", await Older.SqlAsync(NewRole));
-        await Application.FollowUntilAsync();
+        await Application.FollowUntilAsync(report => report.Warning?.Contains("[SlotNeedsReset]") == true);
         string[] stream = await Active.SqlAsync(
             $"""
             SELECT bool_or(data ~ 'brief'), bool_or(data ~ '{Hash}') FROM pg_logical_slot_get_changes('feed', NULL, NULL);
