@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Numerics;
 
 namespace VersionManager.Recipes.Postgresql.Verifying;
 
@@ -64,7 +63,8 @@ internal static class WalRecords
     }
 
     /// <summary>The checksum that a record's header must have.</summary>
-    public static uint Crc(ReadOnlySpan<byte> record) => ~Crc(Crc(uint.MaxValue, record[HeaderSize..]), record[..CrcOffset]);
+    public static uint Crc(ReadOnlySpan<byte> record) =>
+        ~Crc32C.Append(Crc32C.Append(uint.MaxValue, record[HeaderSize..]), record[..CrcOffset]);
 
     /// <summary>Reads the block references that follow a record's header.</summary>
     /// <exception cref="FormatException">They do not fit into the record.</exception>
@@ -127,13 +127,4 @@ internal static class WalRecords
     }
 
     private static uint Number(ReadOnlySpan<byte> bytes, int offset) => BinaryPrimitives.ReadUInt32LittleEndian(bytes[offset..]);
-
-    private static uint Crc(uint crc, ReadOnlySpan<byte> bytes)
-    {
-        for (; bytes.Length >= 8; bytes = bytes[8..])
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-        foreach (byte last in bytes)
-            crc = BitOperations.Crc32C(crc, last);
-        return crc;
-    }
 }
