@@ -12,6 +12,10 @@ public sealed class PostgresqlLiveServerTests(LiveServerStory story) : IClassFix
     public void Migrations_RenamesAndLateKeys_AreCarried() => story.AssertLines("older's site", story["newer's site"].Lines);
 
     [Fact]
+    public void Sender_DatabaseHasNoTables_HasALowerPriority() =>
+        story.AssertLines("niceness", "first 5", "postgres 0", "second 5");
+
+    [Fact]
     public void LateKey_SentRows_AreHiddenFromOtherRoles() => story.AssertFailed("sent rows", "permission denied");
 
     [Theory]
@@ -106,6 +110,13 @@ public sealed class LiveServerStory : PostgresqlStory
         );
         await Application.SwitchAsync("2.0", () => RecordDumpAsync("dump during the upgrade"));
         await Application.FollowUntilAsync();
+        await RecordSqlAsync(
+            "niceness",
+            """
+            SELECT database || ' ' || split_part(split_part(status, ') ', 2), ' ', 17)
+            FROM pg_replication_slots, pg_read_file('/proc/' || active_pid || '/stat', 0, 999) status WHERE active ORDER BY 1
+            """
+        );
         await MigrateAsync();
         await TryMigrationsAsync();
         await PlanRollbacksAsync();

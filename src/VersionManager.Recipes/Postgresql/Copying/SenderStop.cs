@@ -34,6 +34,6 @@ internal sealed class SenderStop
             Libc.Kill(sender, Libc.Terminate);
     }
 
-    private static bool IsSender(int process) =>
+    public static bool IsSender(int process) =>
         Files.ReadOrEmpty($"/proc/{process}/cmdline").Contains("walsender", StringComparison.Ordinal);
 }

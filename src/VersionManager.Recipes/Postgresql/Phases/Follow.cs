@@ -262,7 +262,12 @@ internal sealed class Follow(ServerPair servers)
             return;
         }
         CopySequences(state);
-        state.Streamed.ForEach(PruneMigrations);
+        foreach (Database database in state.Streamed)
+        {
+            using Session session = servers.Source.Open(database.Name);
+            PruneMigrations(session);
+            IdleSender.LowerPriority(session, state.SlotPrefix() + database.Oid);
+        }
         Counters.Advance(servers.Source, Older, new(Counters.Quick, Counters.Quick));
         // The check of a rollback must not wait for the verifier.
         staging.Dispose();
@@ -298,9 +303,7 @@ internal sealed class Follow(ServerPair servers)
     }
 
     // A table that gets its key after its rows sends those as migrations. The older server reads them from the WAL.
-    private void PruneMigrations(Database database)
-    {
-        using Session session = servers.Source.Open(database.Name);
+    private static void PruneMigrations(Session session) =>
         session.Execute(
             """
             DO $$BEGIN
@@ -313,7 +316,6 @@ internal sealed class Follow(ServerPair servers)
             END$$
             """
         );
-    }
 
     // Unlogged tables do not outlast a failure anyway. Unlike pg_relation_size, this waits for no lock.
     private List<string> UnreplicatedTables(Database database)
