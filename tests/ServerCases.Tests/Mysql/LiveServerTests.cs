@@ -75,7 +75,11 @@ public abstract class LiveServerTests(LiveServerStory story)
     [MemberData(nameof(Statements))]
     public void Rebuild_ClientWaits_SaysThatItGaveWay(string statement) =>
         Assert.Matches(
-            statement == LiveServerStory.Flush ? "given way.*a flush" : @"given way.*the table app\.large",
+            // MariaDB locks the table that it flushes, and MySQL does not.
+            statement == LiveServerStory.Flush
+            && story is MysqlLiveServerStory
+                ? "given way.*a flush"
+                : @"given way.*the table app\.large",
             story[$"rebuild in {statement}"]
         );
 
