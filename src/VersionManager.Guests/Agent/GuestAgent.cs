@@ -302,12 +302,16 @@ internal sealed class GuestAgent : IDisposable
         if (application is not null)
         {
             // Many programs take a second signal as the request to exit without saving.
-            if (isFirst && (command.Arguments.Count == 0 || !RunStopHook(command)))
-                ProcessCalls.Kill(application.Id, _spec.StopSignal ?? LinuxSignal.Terminate);
+            bool signals = isFirst && (command.Arguments.Count == 0 || !RunStopHook(command));
+            int signal = _spec.StopSignal ?? LinuxSignal.Terminate;
+            if (signals)
+                ProcessCalls.Kill(application.Id, signal);
             TimeSpan left = command.Timeout - Stopwatch.GetElapsedTime(start);
             killed = !application.ExitsWithin(left > TimeSpan.Zero ? left : TimeSpan.Zero);
             if (killed)
                 application.Tree.Kill();
+            else if (signals)
+                application.Tree.StopOrphans(signal, command.Timeout - Stopwatch.GetElapsedTime(start));
         }
         _worker?.WaitForExit();
         _log.Say(killed ? "The application was killed: it did not exit in time." : "The guest was stopped.");

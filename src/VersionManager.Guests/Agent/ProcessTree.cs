@@ -28,6 +28,25 @@ internal sealed class ProcessTree(int root)
         Kill();
     }
 
+    /// <summary>
+    /// Signals the processes that their parents have left behind, each once, and waits for them for at most
+    /// <paramref name="grace"/>. A shell, as npm starts one, exits on the stop signal without passing it on.
+    /// </summary>
+    public void StopOrphans(int signal, TimeSpan grace)
+    {
+        long start = Environment.TickCount64;
+        HashSet<int> signalled = [];
+        while (Find() is [_, ..] left && Environment.TickCount64 - start < grace.TotalMilliseconds)
+        {
+            foreach (int pid in left.Where(pid => ProcessStatus.Read(pid) is { } status && !left.Contains(status.Parent)))
+            {
+                if (signalled.Add(pid))
+                    ProcessCalls.Kill(pid, Handles(pid, signal) ? signal : SIGTERM);
+            }
+            Thread.Sleep(Pause);
+        }
+    }
+
     /// <summary>Kills all processes of the tree, and returns when none runs.</summary>
     public void Kill()
     {
@@ -58,6 +77,21 @@ internal sealed class ProcessTree(int root)
         if (found.Contains(root))
             found.UnionWith(parents.Keys.Where(pid => DescendsFromRoot(pid, parents)));
         return [.. found];
+    }
+
+    // A shell's background jobs ignore SIGINT and SIGQUIT, and would delay the stop until its timeout.
+    private static bool Handles(int pid, int signal)
+    {
+        try
+        {
+            string mask = File.ReadLines($"/proc/{pid}/status")
+                .First(line => line.StartsWith("SigCgt:", StringComparison.Ordinal));
+            return ((Convert.ToUInt64(mask[^16..], 16) >> (signal - 1)) & 1) != 0;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     private bool DescendsFromRoot(int pid, Dictionary<int, int> parents)

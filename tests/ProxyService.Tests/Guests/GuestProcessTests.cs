@@ -39,6 +39,35 @@ public sealed class GuestProcessTests
     }
 
     [Fact]
+    public async Task Stop_BehindShellsThatPassNoSignalOn_RunsTheProgramsHandlerOnce()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        const string program = $"trap 'echo saving; sleep 0.3; echo saved; exit' TERM; {Idle}";
+        Guest guest = await node.RunAsync(
+            node.Release(Script($"export P=\"{program}\"; sh -c 'sh -c \"$P\"; :'; :"), Isolation.Namespace),
+            Cancellation
+        );
+        await LoggedAsync(guest, "ready");
+
+        await node.Guests.StopAsync(guest, Timeout, Cancellation);
+
+        Assert.StartsWith("ready\nsaving\nsaved\n", Log(guest), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Stop_BackgroundJobIgnoresTheStopSignal_DoesNotWaitForTheTimeout()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        ReleaseManifest manifest = Script($"sleep 600 & trap exit QUIT; {Idle}") with { StopSignal = "SIGQUIT" };
+        Guest guest = await node.RunAsync(node.Release(manifest, Isolation.Namespace), Cancellation);
+        await LoggedAsync(guest, "ready");
+
+        await node.Guests.StopAsync(guest, TimeSpan.FromMinutes(5), Cancellation).WaitAsync(Timeout, Cancellation);
+
+        Assert.Contains("The guest was stopped.", Log(guest), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Log_OfACrashWhileTheDaemonIsDown_IsComplete()
     {
         await using GuestNode node = await GuestNode.StartAsync();
