@@ -62,6 +62,8 @@ public abstract partial class VmCmdlet : PSCmdlet, IDisposable
     {
         // Read first: the cancellation may end the work before the next line.
         bool working = _working;
+        if (!IsEndless && Host?.Name == "ConsoleHost")
+            InterruptedScript.FailAtExit();
         _cancellation.Cancel();
         // The pipeline accepts no output any more; the host still does.
         if (working && DetachAdvice is string advice)
