@@ -47,10 +47,14 @@ internal static partial class HookOutput
         return Shorten(lines.LastOrDefault(line => !IsWarning(line)) ?? lines.LastOrDefault() ?? "it wrote nothing.", limit);
     }
 
-    /// <summary>The end of the output, as one line of about <paramref name="limit"/> characters at most.</summary>
+    /// <summary>The lines of the output, with their indentation.</summary>
+    public static IEnumerable<string> Text(CommandResult result) =>
+        result.Output.Split('\n').Select(line => line.TrimEnd()).Where(line => line is not "");
+
+    /// <summary>The last lines of the output, with about <paramref name="limit"/> characters at most.</summary>
     public static string Tail(CommandResult result, int limit)
     {
-        string text = string.Join(" | ", Lines(result));
+        string text = string.Join('\n', Text(result));
         return text.Length <= limit ? text : $"...{text[^limit..]}";
     }
 

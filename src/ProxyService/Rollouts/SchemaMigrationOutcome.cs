@@ -12,7 +12,8 @@ internal static class SchemaMigrationOutcome
 {
     public const int OutputLength = 1000;
 
-    private const int SignalStatus = 128;
+    private const int SignalStatus = 128,
+        TraceLength = 4000;
 
     private static readonly HookWording Wording = new(
         "The hook exited with status",
@@ -21,11 +22,12 @@ internal static class SchemaMigrationOutcome
 
     public static StoredSchemaMigration Of(StoredSchemaMigration stored, CommandResult result, bool daemonStopped)
     {
+        if (result.Succeeded && !stored.IsCancelled)
+            return stored.With(SchemaMigrationState.Succeeded);
+        stored = stored with { Migration = stored.Migration with { Output = HookOutput.Tail(result, TraceLength) } };
         // A hook that handles SIGTERM can exit with any status, also 0.
         if (stored.IsCancelled)
             return stored.With(SchemaMigrationState.Unknown, $"Stop-StateMigration interrupted it. {Describe(result)}");
-        if (result.Succeeded)
-            return stored.With(SchemaMigrationState.Succeeded);
         // The daemon may have relayed the hook's connection to the database.
         if (daemonStopped)
             return stored.With(SchemaMigrationState.Unknown, $"The daemon stopped while it ran. {Describe(result)}");
@@ -33,10 +35,5 @@ internal static class SchemaMigrationOutcome
         return stored.With(wasKilled ? SchemaMigrationState.Unknown : SchemaMigrationState.Failed, Describe(result));
     }
 
-    private static string Describe(CommandResult result)
-    {
-        string failure = Wording.Of(result);
-        string tail = HookOutput.Tail(result, OutputLength);
-        return TerminalText.EscapeLine(failure.Contains(tail, StringComparison.Ordinal) ? failure : $"{failure} Output: {tail}");
-    }
+    private static string Describe(CommandResult result) => TerminalText.EscapeLine(Wording.Of(result));
 }

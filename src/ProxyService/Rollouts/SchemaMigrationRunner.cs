@@ -132,6 +132,7 @@ internal sealed class SchemaMigrationRunner(
         try
         {
             CommandResult result = await hooks.ExecuteAsync(HookOf(stored), stopping);
+            AppendToLog(KeyOf(stored), result);
             bool daemonStopped = isAdopted || lifetime.ApplicationStopping.IsCancellationRequested;
             table.Advance(SchemaMigrationOutcome.Of(table.Latest(stored), result, daemonStopped));
         }
@@ -141,6 +142,22 @@ internal sealed class SchemaMigrationRunner(
             table.Advance(
                 stored.With(neverStarted ? SchemaMigrationState.Failed : SchemaMigrationState.Unknown, Describe(stored, error))
             );
+        }
+    }
+
+    private void AppendToLog(ReleaseKey key, CommandResult result)
+    {
+        try
+        {
+            File.AppendAllLines(
+                guests.LogPath(key),
+                [.. HookOutput.Text(result), $"vmproxy: The migrate hook exited with status {result.ExitCode}."]
+            );
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // A full disk must not make the outcome unknown.
+            MigrationLog.Crashed(log, key.ToString(), error);
         }
     }
 

@@ -20,6 +20,10 @@ public sealed record SchemaMigration(
     string? Reason = null
 )
 {
+    /// <summary>The end of the output of a hook that did not succeed, without secrets; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Output { get; init; }
+
     /// <summary>Whether it is known to have succeeded or failed.</summary>
     [JsonIgnore]
     public bool HasResult => State >= SchemaMigrationState.Failed;

@@ -45,7 +45,7 @@ public sealed class SchemaMigrationTests
     public async Task Start_HookFails_KeepsItsOutputAcrossARestart()
     {
         await using NodeHarness node = await AssignedAsync();
-        node.Guests.Hook = (_, _) => new CommandResult(3, "Applying 0002\nno such table\n");
+        node.Guests.Hook = (_, _) => new CommandResult(3, "Applying 0002\n  in step 3\nno such table\n");
         await SendAsync(node, "POST");
         await ResultAsync(node);
 
@@ -53,7 +53,13 @@ public sealed class SchemaMigrationTests
 
         SchemaMigration result = await ResultAsync(next);
         Assert.Equal(SchemaMigrationState.Failed, result.State);
-        Assert.Equal("The hook exited with status 3: no such table Output: Applying 0002 | no such table", result.Reason);
+        Assert.Equal("The hook exited with status 3: no such table", result.Reason);
+        Assert.Equal("Applying 0002\n  in step 3\nno such table", result.Output);
+        Assert.StartsWith(
+            result.Output,
+            File.ReadAllText(node.Guests.LogPath(new("web", result.Version))),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -87,7 +87,10 @@ internal sealed class MigrationStep(StepContext context)
             return context.Advance();
         }
         if (own is { State: SchemaMigrationState.Failed })
+        {
+            context.Reporter.Printed(own);
             return _record.Abort($"The migration failed on {own.Node}. {own.Reason}");
+        }
 
         string? failure = await (own is null ? AssignAsync(cancellation) : StartAsync(own, cancellation)).ConfigureAwait(false);
         return failure is null ? null : _record.Abort($"The request to migrate failed. {failure}{RollbackAdvice(_record)}");
@@ -97,11 +100,15 @@ internal sealed class MigrationStep(StepContext context)
 
     private RolloutRecord Pause(SchemaMigration[] unknown)
     {
+        Array.ForEach(unknown, context.Reporter.Printed);
         IEnumerable<string> causes = unknown.Select(migration =>
             $"The outcome of the migration of {migration.Version} on {migration.Node} is unknown, so it is not repeated. "
             + PlanText.Sentence(migration.Reason ?? "That node has not reported it", ReasonLength)
         );
-        MigrationPlan plan = _plan with { Unconfirmed = [.. unknown.Select(migration => migration with { Reason = null })] };
+        MigrationPlan plan = _plan with
+        {
+            Unconfirmed = [.. unknown.Select(migration => migration with { Reason = null, Output = null })],
+        };
         string advice = unknown.Any(migration => migration.Release == _plan.Digest)
             ? $"finish what is missing with Invoke-VmGuest {_record.Application} {_record.Version} -Node {_runner.Name}. "
                 + "Running the whole hook again could apply a change twice. An approval records the migration as done."

@@ -45,6 +45,16 @@ internal sealed class RolloutReporter(RolloutFleet fleet, RolloutRecord known, I
             output.WriteWarning($"{string.Join(", ", nodes)}: {nodes.Key}");
     }
 
+    /// <summary>Prints a hook's output line by line. A message has only one line.</summary>
+    public void Printed(SchemaMigration migration)
+    {
+        if (migration.Output is not [_, ..] text)
+            return;
+        output.WriteHost($"  The migration on {migration.Node} wrote:");
+        foreach (string line in text.Split('\n'))
+            output.WriteHost($"    {line}");
+    }
+
     public void Warn(string warning) => output.WriteWarning(warning);
 
     public void Waiting(string reason) => output.Progress(fleet.Application, reason);
