@@ -41,6 +41,7 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(SetSettingRequest))]
 [JsonSerializable(typeof(DeploymentInfo))]
 [JsonSerializable(typeof(SetDeploymentRequest))]
+[JsonSerializable(typeof(SetWorkerRequest))]
 [JsonSerializable(typeof(IReadOnlyList<GatewaySettingsInfo>))]
 [JsonSerializable(typeof(SetGatewayRequest))]
 [JsonSerializable(typeof(IReadOnlyList<AppVersionInfo>))]

@@ -37,9 +37,26 @@ internal sealed class AssetServer(string dataFolder, UpstreamClient upstream)
         // Only the application knows whether the name changes with the content.
         context.Response.Headers.CacheControl = "no-cache";
         context.Response.Headers.XContentTypeOptions = "nosniff";
+        foreach (string[] header in ReadHeaders(own).Select(line => line.Split(':', 2)))
+            context.Response.Headers[header[0]] = header[1];
         context.Response.Headers[VersionHeader] = $"{version}";
         await TypedResults.Stream(file, AssetNames.MediaTypeOf(path), enableRangeProcessing: true).ExecuteAsync(context);
         return true;
+    }
+
+    // The request's own version decides, as it would if it had the file.
+    private static string[] ReadHeaders(string folder)
+    {
+        string file = Path.Combine(folder, AssetNames.HeadersFile);
+        try
+        {
+            return File.Exists(file) ? File.ReadAllLines(file) : [];
+        }
+        catch (IOException)
+        {
+            // The daemon has just pruned that version.
+            return [];
+        }
     }
 
     private async Task<bool> IsMissingAsync(HttpContext context, Route route)

@@ -17,7 +17,7 @@ internal sealed class FolderEndpoints(
     public override void Map(IEndpointRouteBuilder routes)
     {
         // Lists state folders with their sizes, and granted host paths.
-        routes.MapGet("/v1/folders", Ok(Json.IReadOnlyListFolderInfo, _ => report.All()));
+        routes.MapGet("/v1/folders", Ok(Json.IReadOnlyListFolderInfo, http => report.All(Requests.Query(http, "application"))));
         // Grants a host path.
         routes.MapPost("/v1/folders/{application}", NoContent(GrantAsync));
         // Revokes the grant of a host path.

@@ -147,6 +147,7 @@ internal static class DaemonServices
     private static IServiceCollection AddLife(IServiceCollection services, DaemonParts parts)
     {
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<DataFolderGuard>(provider, parts));
+        services.AddHostedService<SharedState>();
         services.AddSingleton<IVersionPortStore, VersionPortStore>().AddSingleton<LostState>();
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<Recovery>(provider, parts.RecoverGuests));
         services.AddHostedService<EventWriter>().AddHostedService<NodeEvents>();

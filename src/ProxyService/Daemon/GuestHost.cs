@@ -1,10 +1,12 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Guests;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
+using VersionManager.Guests.Recovery;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Folders;
@@ -47,6 +49,9 @@ internal sealed class GuestHost : IGuestHost
     public event Action? Changed;
 
     /// <inheritdoc/>
+    public event Action<ReleaseManifest>? Booting;
+
+    /// <inheritdoc/>
     public IReadOnlyList<GuestInfo> All => [.. _guests.Guests.Where(IsVersion).Select(guest => guest.ToInfo())];
 
     /// <inheritdoc/>
@@ -63,6 +68,10 @@ internal sealed class GuestHost : IGuestHost
 
     /// <inheritdoc/>
     public void ForgetPooler(string name) => _guests.ForgetPooler(name);
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> PendingFoldersOf(ReleaseKey key) =>
+        _guests.Find(key.Application, key.Version) is { } guest ? PendingFolders.Of(guest) : [];
 
     /// <inheritdoc/>
     public IReadOnlyList<GuestInfo> Shadows =>
@@ -170,6 +179,7 @@ internal sealed class GuestHost : IGuestHost
                 $"It writes to {string.Join(", ", folders)}, outside its state folders. Those files are in memory, and are lost "
                     + "when the guest stops. Write data to a state folder (New-AppRelease -State), and scratch files to "
                     + $"/tmp/cache. {guest.HiddenDataWarning}".TrimEnd()
+                    + (folders.All(VolatileFiles.IsDisposable) ? "" : $" {AppHealthInfo.FilesInMemory}")
             )
             : guest.HiddenDataWarning;
     }
@@ -199,6 +209,8 @@ internal sealed class GuestHost : IGuestHost
         {
             _settings.RequireIntact();
             _grants?.RequireIntact();
+            if (spec.Shadow is null)
+                Booting?.Invoke(spec.Manifest);
             return _guests.BootAsync(spec, cancellation);
         });
 

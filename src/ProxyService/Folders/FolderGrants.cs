@@ -32,12 +32,17 @@ internal sealed class FolderGrants(
     public void Check(string application, FolderGrant grant)
     {
         string path = paths.Check(grant);
+        if (grant.Create)
+        {
+            RequireTrustedLinks(grant);
+            RequireMountedParent(path);
+        }
         if (grant.Kind is FolderKind.State or FolderKind.Disk)
             RequireFolder(path);
         if (grant.Kind == FolderKind.State)
             CheckState(new ReleaseKey(application, grant.Version!), IndexOf(application, grant), path);
         else
-            CheckOther(Describe(application, grant, path));
+            CheckOther(Describe(application, grant, path), grant.Create);
     }
 
     /// <summary>Grants a path. Guests that run keep what they were booted with.</summary>
@@ -54,12 +59,19 @@ internal sealed class FolderGrants(
                     data.StorageOf(new(application, grant.Version!)).Place(IndexOf(application, grant), path, IsMount(path));
                 return;
             }
-            if (grant.Kind == FolderKind.Shared)
+            bool isPending = grant is { Kind: FolderKind.Shared, Create: true } && !Path.Exists(path);
+            if (isPending)
+                RequireRootsParent(path);
+            else if (grant.Kind == FolderKind.Shared)
                 RequireFolder(path);
             if (grant.Kind == FolderKind.Disk)
                 PrepareDisk(VersionStorage.FolderOn(path, application));
-            GrantedPath added = Describe(application, grant, path);
-            store.Save([.. store.All.Where(other => !Replaces(added, other)), added]);
+            GrantedPath added = Describe(application, grant, path) with
+            {
+                IsPending = isPending,
+                NamedPath = grant.Create && path != grant.HostPath ? grant.HostPath : null,
+            };
+            store.Change(all => all.Where(other => !Replaces(added, other, grant.Create)).Append(added));
         }
     }
 
@@ -77,7 +89,7 @@ internal sealed class FolderGrants(
             }
             else if (FindOther(application, grant) is { } granted)
             {
-                sockets.Withdraw(granted, () => store.Save([.. store.All.Where(other => other != granted)]));
+                sockets.Withdraw(granted, () => store.Change(all => all.Where(other => other != granted)));
             }
         }
     }
@@ -203,14 +215,16 @@ internal sealed class FolderGrants(
             throw Refuse($"{path} overlaps {granted.HostPath}, which is granted to {granted.Application}.");
     }
 
-    private void CheckOther(GrantedPath grant)
+    private void CheckOther(GrantedPath grant, bool takesGuestPath)
     {
         foreach ((ReleaseKey owner, string used, _) in UsedPaths())
         {
             if (Collides(grant, used))
                 throw Refuse($"{grant.HostPath} overlaps {used}, which has the state of {owner}.", "Choose another folder.");
         }
-        foreach (GrantedPath other in store.All.Where(other => other.Kind == grant.Kind && !Replaces(grant, other)))
+        foreach (
+            GrantedPath other in store.All.Where(other => other.Kind == grant.Kind && !Replaces(grant, other, takesGuestPath))
+        )
         {
             if (other.Application == grant.Application && other.GuestPath == grant.GuestPath)
                 throw Refuse($"{grant.GuestPath} of {grant.Application} is already {other.HostPath}.", "Remove that grant.");
@@ -278,9 +292,13 @@ internal sealed class FolderGrants(
             ? ReleaseRules.Covers(state, VersionStorage.FolderOn(grant.HostPath, grant.Application))
             : !grant.ReadOnly && Overlap(grant.HostPath, state);
 
-    private static bool Replaces(GrantedPath added, GrantedPath other) =>
+    private static bool Replaces(GrantedPath added, GrantedPath other, bool takesGuestPath) =>
         (added.Application, added.Kind) == (other.Application, other.Kind)
-        && (added.Kind == FolderKind.Disk || added.HostPath == other.HostPath);
+        && (
+            added.Kind == FolderKind.Disk
+            || added.HostPath == other.HostPath
+            || (takesGuestPath && added.GuestPath == other.GuestPath)
+        );
 
     private static GrantedPath Describe(string application, FolderGrant grant, string path) =>
         new(application, grant.Kind, path, grant.GuestPath ?? grant.HostPath, grant.ReadOnly, IsMount(path));
@@ -305,6 +323,24 @@ internal sealed class FolderGrants(
     {
         if (!Directory.Exists(path))
             throw Refuse($"The node has no folder {path}.", "Create it first, with the owner and mode that it should have.");
+    }
+
+    // A user who can write to the parent could swap another folder in, to which root would give a new owner.
+    private static void RequireRootsParent(string path)
+    {
+        string parent = path;
+        while (!Directory.Exists(parent))
+            parent = Path.GetDirectoryName(parent)!;
+        bool isOpen = (File.GetUnixFileMode(parent) & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0;
+        if (isOpen || (Environment.IsPrivilegedProcess && FileStatus.Read(parent, followsLink: false)?.User != 0))
+            RequireFolder(path);
+    }
+
+    // A folder below an empty mount point would get the files that are meant for the disk or the file server.
+    private static void RequireMountedParent(string path)
+    {
+        if (HostPaths.FindUnmounted(path, File.Exists("/etc/fstab") ? File.ReadLines("/etc/fstab") : [], IsMount) is { } point)
+            throw Refuse($"{path} belongs on the file system of {point}, which is not mounted.", "Mount it first.");
     }
 
     private static bool IsMount(string path) => HostMount.Containing(path) == path;

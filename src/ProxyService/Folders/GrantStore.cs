@@ -14,6 +14,7 @@ internal sealed class GrantStore : IGuestGrants
 
     private readonly DataFolder _folder;
     private readonly RepeatingFile<GrantsState> _file;
+    private readonly Lock _lock = new();
     private volatile IReadOnlyList<GrantedPath> _all;
 
     /// <summary>Loads the grants in <paramref name="folder"/>.</summary>
@@ -29,14 +30,22 @@ internal sealed class GrantStore : IGuestGrants
     /// <inheritdoc/>
     public IReadOnlyList<GrantedPath> All => _all;
 
-    /// <summary>Replaces all grants durably. Callers take turns.</summary>
+    /// <summary>Changes the grants durably.</summary>
     /// <exception cref="IOException">They could not be saved; nothing has changed.</exception>
-    public void Save(IReadOnlyList<GrantedPath> grants)
+    public void Change(Func<IEnumerable<GrantedPath>, IEnumerable<GrantedPath>> change)
     {
-        _file.Save(new GrantsState(Format, grants));
-        _all = grants;
+        lock (_lock)
+        {
+            GrantedPath[] grants = [.. change(_all)];
+            _file.Save(new GrantsState(Format, grants));
+            _all = grants;
+        }
         Changed?.Invoke();
     }
+
+    /// <inheritdoc/>
+    public void MarkCreated(GrantedPath grant) =>
+        Change(all => all.Select(other => other == grant ? grant with { IsPending = false } : other));
 
     /// <summary>Guards the boot of a guest: without its shared folders, it would write their files to memory.</summary>
     /// <exception cref="RefusalException">The grants were lost, and no operator has confirmed that they are back.</exception>

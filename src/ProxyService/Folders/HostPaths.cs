@@ -57,6 +57,13 @@ internal sealed class HostPaths(DataFolder data, string runFolder)
     public static void RequireTrustedLinks(FolderGrant grant) =>
         RequireTrustedLinks(grant.Kind == FolderKind.Socket ? Path.GetDirectoryName(grant.HostPath)! : grant.HostPath);
 
+    /// <summary>The mount point of fstab(5) above a path at which nothing is mounted; null for none.</summary>
+    public static string? FindUnmounted(string path, IEnumerable<string> fstab, Func<string, bool> isMount) =>
+        fstab
+            .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+            .Select(fields => fields is [not ['#', ..], ['/', ..] point, ..] ? point.Replace(@"\040", " ").TrimEnd('/') : "")
+            .FirstOrDefault(point => point is not "" && ReleaseRules.Covers(point, path) && !isMount(point));
+
     /// <summary>Checks what does not depend on other grants, and returns the host path without links.</summary>
     /// <exception cref="RefusalException">The grant is malformed, or names a folder of the system or the daemon.</exception>
     public string Check(FolderGrant grant)

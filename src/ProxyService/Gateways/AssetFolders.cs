@@ -70,7 +70,7 @@ internal sealed class AssetFolders(ReleaseStore store, GatewayFolders folders, T
                     string folder = Path.Combine(AssetNames.FolderOf(folders.StateOf(releases.Key)), $"{release.Key.Version}");
                     wanted.Add(folder);
                     _orphans.Remove(folder);
-                    Attempt(() => Publish(release, AssetsOf(release) ?? AssetsOf(newest)!, folder));
+                    Attempt(() => Publish(release, (AssetsOf(release) is null ? newest : release).Manifest.Gateway!, folder));
                 }
             }
             Attempt(() => Sweep(wanted));
@@ -92,7 +92,7 @@ internal sealed class AssetFolders(ReleaseStore store, GatewayFolders folders, T
         }
     }
 
-    private void Publish(Release release, IReadOnlyDictionary<string, string> assets, string folder)
+    private void Publish(Release release, GatewayManifest gateway, string folder)
     {
         string stamp = Path.Combine(folder, SourceFile);
         if (File.Exists(stamp) && File.ReadAllText(stamp) == release.Digest)
@@ -105,8 +105,8 @@ internal sealed class AssetFolders(ReleaseStore store, GatewayFolders folders, T
         made.UnixFileMode = made.Parent!.UnixFileMode = Listable;
         using var source = new AssetSource(release.Manifest, release.Tree);
         foreach (
-            (string url, string file) in assets
-                .OrderByDescending(asset => asset.Key.Length)
+            (string url, string file) in gateway
+                .Assets!.OrderByDescending(asset => asset.Key.Length)
                 .SelectMany(asset => source.Find(asset.Key, asset.Value))
                 .DistinctBy(asset => asset.Key)
         )
@@ -117,6 +117,12 @@ internal sealed class AssetFolders(ReleaseStore store, GatewayFolders folders, T
             using FileStream copy = File.Create(target);
             source.Copy(file, copy);
             File.SetUnixFileMode(target, Readable);
+        }
+        if (gateway.AssetHeaders is { } headers)
+        {
+            string file = Path.Combine(partial, AssetNames.HeadersFile);
+            File.WriteAllLines(file, headers.Select(header => $"{header.Key}:{header.Value}"));
+            File.SetUnixFileMode(file, Readable);
         }
         File.WriteAllText(Path.Combine(partial, SourceFile), release.Digest);
         FolderSync.FlushFileSystem(partial);

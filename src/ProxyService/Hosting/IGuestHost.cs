@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Guests;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Releases;
@@ -14,6 +15,9 @@ internal interface IGuestHost
 
     /// <summary>A release's worker crashed, and its guest keeps running; the text says how.</summary>
     event Action<ReleaseKey, string>? WorkerCrashed;
+
+    /// <summary>A guest of a release, other than a shadow, is about to boot. An exception prevents that.</summary>
+    event Action<ReleaseManifest>? Booting;
 
     /// <summary>A guest came, went, or changed its state.</summary>
     event Action? Changed;
@@ -35,6 +39,9 @@ internal interface IGuestHost
 
     /// <summary>The guests that get their clients from the host's listeners, except failed ones.</summary>
     IReadOnlyList<AcceptingGuest> Accepting => [];
+
+    /// <summary>The guest paths of the shared folders that a version's guest gets only at its next start.</summary>
+    IReadOnlyList<string> PendingFoldersOf(ReleaseKey key) => [];
 
     /// <summary>Deletes the files of a pooler that has no guest.</summary>
     void ForgetPooler(string name) { }

@@ -78,6 +78,7 @@ internal sealed class VersionReport(
                     ? names
                     : null,
             HasServed = release?.HasServed == true,
+            PendingFolders = guests.PendingFoldersOf(key) is [_, ..] paths ? paths : null,
             StatePath = data.StorageOf(key).Folders is [_, ..] folders ? [.. folders.Select(folder => folder.Path)] : null,
             IsRollbackTarget = IsRollbackTarget(key, view),
             IsRestartable = isRestartable,

@@ -33,6 +33,7 @@ internal sealed class DeploymentKeeper(
         return new(history.Deployment, history.Checkpoint is not null, digests)
         {
             Replaced = [.. (history.Releases ?? []).Select(change => change.Describe())],
+            RunsWorker = !history.RunsNoWorker,
         };
     }
 

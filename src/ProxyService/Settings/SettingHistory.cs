@@ -33,6 +33,10 @@ internal sealed record SettingHistory(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Version? Missed { get; init; }
 
+    /// <summary>Whether a deployment file has placed the worker on another node.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RunsNoWorker { get; init; }
+
     /// <summary>Every value that it keeps.</summary>
     [JsonIgnore]
     public IEnumerable<Setting> Kept =>

@@ -78,6 +78,9 @@ public record AppVersionInfo(
     /// <summary>The names of the settings that were set or removed since its application started; null for none.</summary>
     public IReadOnlyList<string>? PendingSettings { get; init; }
 
+    /// <summary>The guest paths of the shared folders that were granted since its guest started; null for none.</summary>
+    public IReadOnlyList<string>? PendingFolders { get; init; }
+
     /// <summary>Whether the release has run on the node, so that no other release of this version can replace it.</summary>
     public bool HasServed { get; init; }
 

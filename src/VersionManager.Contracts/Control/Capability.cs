@@ -10,6 +10,9 @@ public static class Capability
     /// <summary>Monitors running versions, and serves <c>/v1/app-health</c> and rollout samples.</summary>
     public const string AppHealth = "app-health";
 
+    /// <summary>Supports <c>gateway.assetHeaders</c> in <c>release.json</c>.</summary>
+    public const string AssetHeaders = "asset-headers";
+
     /// <summary>Accepts all missing files of a release in one request.</summary>
     public const string BatchUpload = "batch-upload";
 
@@ -130,6 +133,9 @@ public static class Capability
     /// <summary>Runs shadow versions, and serves <c>/v1/shadows</c>.</summary>
     public const string Shadows = "shadows";
 
+    /// <summary>Supports <c>shared</c> in <c>release.json</c>, and creates the folders of a deployment file.</summary>
+    public const string SharedState = "shared-state";
+
     /// <summary>Stores and verifies the signatures of releases.</summary>
     public const string Signatures = "signatures";
 
@@ -148,6 +154,9 @@ public static class Capability
     /// <summary>Rolls a version back without making it permanently obsolete.</summary>
     public const string Withdraw = "withdraw";
 
+    /// <summary>Serves <c>/v1/deployments/{application}/worker</c>.</summary>
+    public const string WorkerHost = "worker-host";
+
     /// <summary>Journals writes, serves <c>/v1/writes</c>, and supports <c>hooks.repair</c> in <c>release.json</c>.</summary>
     public const string WriteJournal = "write-journal";
 
@@ -156,6 +165,7 @@ public static class Capability
     [
         AdvertisedAddress,
         AppHealth,
+        AssetHeaders,
         BatchUpload,
         ClientFence,
         Coordinator,
@@ -196,12 +206,14 @@ public static class Capability
         SettingRollback,
         Settings,
         Shadows,
+        SharedState,
         Signatures,
         SignedRecords,
         SingleStrategy,
         Traces,
         Voting,
         Withdraw,
+        WorkerHost,
         WriteJournal,
     ];
 }

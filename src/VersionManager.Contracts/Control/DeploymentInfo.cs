@@ -51,7 +51,14 @@ public sealed record DeploymentInfo(DeploymentRecord? Record, bool HasCheckpoint
 {
     /// <summary>One entry for each release that upgraded the node, oldest first; null before 0.5.0.</summary>
     public IReadOnlyList<ReplacedSettings>? Replaced { get; init; }
+
+    /// <summary>Whether the node runs the active version's worker; null before 0.6.0.</summary>
+    public bool? RunsWorker { get; init; }
 }
+
+/// <summary>Allows or forbids an application's worker on a node.</summary>
+/// <param name="RunsWorker">If false, the response waits until the worker has exited.</param>
+public sealed record SetWorkerRequest(bool RunsWorker);
 
 /// <summary>Stores a deployment record.</summary>
 /// <param name="Record">The record.</param>

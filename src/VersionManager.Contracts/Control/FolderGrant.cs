@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace VersionManager.Contracts.Control;
 
 /// <summary>A host path that the node's operator lets an application's guests use.</summary>
@@ -12,4 +14,10 @@ public sealed record FolderGrant(
     string? GuestPath = null,
     Version? Version = null,
     bool ReadOnly = false
-);
+)
+{
+    /// <summary>Whether a shared folder replaces the one at its guest path, and is created at the next start if it is
+    /// missing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Create { get; init; }
+}

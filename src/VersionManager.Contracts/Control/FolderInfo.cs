@@ -4,7 +4,8 @@ namespace VersionManager.Contracts.Control;
 /// <param name="Application">The application's name.</param>
 /// <param name="Kind">What the path is for.</param>
 /// <param name="HostPath">The real path on the node.</param>
-/// <param name="IsGranted">False for a state folder that the daemon created, and deletes with the version's state.</param>
+/// <param name="IsGranted">False for a folder whose place the daemon chose. If it is a state folder, it is deleted with the
+/// version's state.</param>
 /// <param name="Version">The version of a state folder; null for the other kinds.</param>
 public record FolderInfo(string Application, FolderKind Kind, string HostPath, bool IsGranted, Version? Version = null)
 {
@@ -16,6 +17,15 @@ public record FolderInfo(string Application, FolderKind Kind, string HostPath, b
 
     /// <summary>The total length of a state folder's files; null for the other kinds, and if it is missing.</summary>
     public long? Bytes { get; init; }
+
+    /// <summary>Whether a state or shared folder is not empty.</summary>
+    public bool HasFiles { get; init; }
+
+    /// <summary>Whether the active version's release names the folder.</summary>
+    public bool IsActive { get; init; }
+
+    /// <summary>The path as a deployment file has named it, if links lead from there to <see cref="HostPath"/>.</summary>
+    public string? NamedPath { get; init; }
 
     /// <summary>Why the path cannot be used now; null if it can.</summary>
     public string? Problem { get; init; }

@@ -24,6 +24,9 @@ public sealed record AppHealthInfo(
     IReadOnlyList<HealthInterval>? History = null
 )
 {
+    /// <summary>Is in <see cref="Warning"/> if files that are not logs, caches or temporary files will be lost.</summary>
+    public const string FilesInMemory = "[FilesInMemory]";
+
     /// <inheritdoc cref="Control.AppVersionInfo.Warning"/>
     public string? Warning { get; init; }
 }

@@ -6,6 +6,9 @@ namespace VersionManager.Contracts.Releases;
 /// <summary>Which files can be assets, and where a daemon puts them for its gateway.</summary>
 public static class AssetNames
 {
+    /// <summary>The file in a version's folder that has the release's asset headers, as lines of <c>Name:value</c>.</summary>
+    public const string HeadersFile = "headers";
+
     /// <summary>The media type of a static file; null for any other. A public folder may also have source code and
     /// configuration, so only known types are served.</summary>
     public static string? MediaTypeOf(ReadOnlySpan<char> path) =>

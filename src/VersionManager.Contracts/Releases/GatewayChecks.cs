@@ -10,6 +10,9 @@ public static class GatewayChecks
 
     private const int MaximalMethodLength = 32;
 
+    private static readonly string[] FramingHeaders =
+        "Connection Content-Encoding Content-Length Content-Range Content-Type Transfer-Encoding Upgrade".Split(' ');
+
     /// <summary>Every fault of <paramref name="gateway"/>, each field with the prefix <c>gateway.</c>; empty when it is
     /// valid.</summary>
     /// <param name="gateway">The section.</param>
@@ -65,6 +68,8 @@ public static class GatewayChecks
                     : Path(prefix)
                         ?? (folder == "." ? null : ReleaseRules.FilePath(folder is ['/', .. var inImage] ? inImage : folder))
             );
+        foreach ((string name, string value) in gateway.AssetHeaders ?? new Dictionary<string, string>())
+            Check("assetHeaders", gateway.Assets is null ? "The release has no assets. Add -Asset." : AssetHeader(name, value));
         Rules("reads", gateway.Reads, Check);
         Rules("writes", gateway.Writes, Check);
         for (int i = 0; i < gateway.Writes.Count; i++)
@@ -106,6 +111,15 @@ public static class GatewayChecks
         && (value.Length == 1 || value[value.Length - 1] != '/')
             ? null
             : $"'{ReleaseRules.Shorten(value)}' is not a path. Write it from the root, decoded, in ASCII, with no query and no '/' at its end, such as \"/block\".";
+
+    private static string? AssetHeader(string name, string value)
+    {
+        if (name is "" || !name.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'))
+            return $"'{ReleaseRules.Shorten(name)}' is not a header's name. Write letters, digits and hyphens.";
+        if (FramingHeaders.Contains(name, StringComparer.OrdinalIgnoreCase))
+            return $"The gateway sets {name} itself. Remove it.";
+        return value.All(c => c is >= ' ' and <= '~') ? null : $"The value of {name} must be one line of ASCII.";
+    }
 
     private static string? Listen(IReadOnlyList<string> texts, IReadOnlyList<string> ports, bool isHttp)
     {

@@ -51,6 +51,10 @@ public sealed record GatewayManifest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Assets { get; init; }
 
+    /// <summary>Headers that the gateway adds when it serves one of the <see cref="Assets"/>; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? AssetHeaders { get; init; }
+
     /// <summary>Requests that go to one version, the newest that can respond.</summary>
     public required IReadOnlyList<GatewayRule> Reads { get; init; }
 

@@ -18,6 +18,7 @@ internal static class GatewaySection
         "program",
         "translator",
         "assets",
+        "assetHeaders",
     ];
 
     private static readonly string[] TranslatorFields = ["upstream", "answers"];
@@ -42,6 +43,7 @@ internal static class GatewaySection
             Program = fields.Strings("program"),
             Translator = Translator(fields),
             Assets = fields.Section("assets", known: null)?.Map(),
+            AssetHeaders = fields.Section("assetHeaders", known: null)?.Map(),
         };
     }
 
@@ -62,13 +64,8 @@ internal static class GatewaySection
         json.WriteNumber("timeoutSeconds", gateway.TimeoutSeconds);
         json.WriteBoolean("ordered", gateway.Ordered);
         ReleaseManifestWriter.Strings(json, "program", gateway.Program);
-        if (gateway.Assets is { } assets)
-        {
-            json.WriteStartObject("assets");
-            foreach ((string prefix, string folder) in assets.OrderBy(asset => asset.Key, StringComparer.Ordinal))
-                json.WriteString(prefix, folder);
-            json.WriteEndObject();
-        }
+        Write(json, "assets", gateway.Assets);
+        Write(json, "assetHeaders", gateway.AssetHeaders);
         if (gateway.Translator is { } translator)
         {
             json.WriteStartObject("translator");
@@ -76,6 +73,16 @@ internal static class GatewaySection
             json.WriteBoolean("answers", translator.Answers);
             json.WriteEndObject();
         }
+        json.WriteEndObject();
+    }
+
+    private static void Write(Utf8JsonWriter json, string name, IReadOnlyDictionary<string, string>? map)
+    {
+        if (map is null)
+            return;
+        json.WriteStartObject(name);
+        foreach ((string key, string value) in map.OrderBy(entry => entry.Key, StringComparer.Ordinal))
+            json.WriteString(key, value);
         json.WriteEndObject();
     }
 

@@ -58,6 +58,7 @@ public static class ReleaseChecks
                     $"'{state}' overlaps the tree at '{manifest.Path}'. State lives outside the tree: choose another folder."
                 );
         }
+        Each("shared", manifest.Shared ?? [], shared => ReleaseRules.Folder(shared) ?? Shared(manifest, shared), Check);
         if (manifest.Memory is { } memory)
             Check("memory", ReleaseRules.Memory(memory, manifest.Isolation, out _));
         faults.AddRange(ProcessFields.Find(manifest));
@@ -74,6 +75,16 @@ public static class ReleaseChecks
         return faults;
 
         string? Command(IReadOnlyList<string> command) => ReleaseRules.Command(command) ?? tree.Program(command[0]);
+    }
+
+    private static string? Shared(ReleaseManifest manifest, string folder)
+    {
+        if (ReleaseRules.Covers(folder, manifest.Path))
+            return $"'{folder}' would hide the tree at '{manifest.Path}'. Choose another folder.";
+        IEnumerable<string> others = manifest.State.Concat(manifest.Shared!.Except([folder]));
+        if (others.FirstOrDefault(other => ReleaseRules.Covers(folder, other) || ReleaseRules.Covers(other, folder)) is { } own)
+            return $"'{folder}' overlaps '{own}'. Keep one of them.";
+        return manifest.CanMount(folder) ? null : $"'{folder}' is inside the tree, which has no such folder. Create it.";
     }
 
     private static string? Root(ReleaseManifest manifest, string root) =>

@@ -102,6 +102,10 @@ public sealed record ReleaseManifest
         init => field = value ?? field;
     } = [];
 
+    /// <summary>Absolute paths of folders in the guest that all versions on a node share; absent for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Shared { get; init; }
+
     /// <summary>The guest's isolation.</summary>
     public Isolation Isolation { get; init; } = Isolation.Namespace;
 

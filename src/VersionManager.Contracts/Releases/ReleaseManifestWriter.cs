@@ -52,6 +52,7 @@ public static class ReleaseManifestWriter
             if (manifest.LoopbackClients)
                 json.WriteBoolean("loopbackClients", true);
             Strings(json, "state", manifest.State);
+            Strings(json, "shared", manifest.Shared);
             json.WriteString("isolation", manifest.Isolation == Isolation.Uml ? "uml" : "namespace");
             if (manifest.Memory is { } memory)
                 json.WriteString("memory", memory);

@@ -7,6 +7,16 @@ public static class ReleaseTraits
     public static bool OwnsData(this ReleaseManifest release) =>
         release is { State.Count: > 0 } or ({ Strategy: null } and ({ Hooks.Migrate: not null } or { Gateway: not null }));
 
+    /// <summary>A guest's path relative to the release's tree; null if it is not inside the tree.</summary>
+    public static string? PathInTree(this ReleaseManifest release, string path) =>
+        path.StartsWith(release.Path + "/", StringComparison.Ordinal) ? path[(release.Path.Length + 1)..] : null;
+
+    /// <summary>Whether a folder can be mounted at a guest's path. The tree is read-only, so it needs the mount point.</summary>
+    public static bool CanMount(this ReleaseManifest release, string path) =>
+        release.PathInTree(path) is not { } inner
+        || TreeIndex.FoldersOf(release).Contains(inner)
+        || release.Links.Any(link => ReleaseRules.Covers(link.Path, inner));
+
     /// <summary>Whether it has neither ports nor a gateway, so that moving clients takes no work from it.</summary>
     public static bool HasNoClients(this ReleaseManifest release) => release is { Ports.Count: 0, Gateway: null };
 

@@ -34,7 +34,7 @@ internal static class HostFolders
         grant.Kind switch
         {
             FolderKind.Disk => FindProblem(VersionStorage.FolderOn(grant.HostPath, grant.Application), isMount: false),
-            FolderKind.Shared => FindProblem(grant.HostPath, grant.IsMount),
+            FolderKind.Shared when !grant.IsPending => FindProblem(grant.HostPath, grant.IsMount),
             _ => null,
         };
 
@@ -79,7 +79,13 @@ internal static class HostFolders
         if (predecessor is not null && !storage.Folders.Any(state => Directory.EnumerateFileSystemEntries(state.Path).Any()))
             RequireState(GuestFolders.StorageOf(guest.Folders.Options, predecessor.Application, predecessor.Version));
         foreach (GrantedPath grant in GrantsOf(guest, FolderKind.Shared).Concat(GrantsOf(guest, FolderKind.Socket)))
-            Require(FindProblem(grant) ?? FindConflict(guest.Spec.Manifest, grant));
+        {
+            // A state folder that a later version shares is mounted twice.
+            bool isOwnState = storage.Folders.Any(state => state.Path == grant.HostPath);
+            Require(FindProblem(grant) ?? (isOwnState ? null : FindConflict(guest.Spec.Manifest, grant)));
+        }
+        if (guest.Spec is { Shadow: null, Manifest.Shared: { } shared } && shared.FirstOrDefault(IsUnshared) is { } missing)
+            Require($"Its shared folder {missing} has no place on this node.");
         if (guest.Spec.Shadow is not null || Enumerable.Range(0, guest.Spec.Manifest.State.Count).All(Exists))
             return;
         if (storage.Disk is { } present)
@@ -91,6 +97,8 @@ internal static class HostFolders
             Require(FindProblem(disk));
             storage.UseDisk(Path.Combine(VersionStorage.FolderOn(disk.HostPath, disk.Application), guest.Version.ToString()));
         }
+
+        bool IsUnshared(string path) => !IsShared(guest, path);
 
         bool Exists(int index) => storage.Find(index) is not null;
 
@@ -139,6 +147,7 @@ internal static class HostFolders
             ),
         ];
         IEnumerable<LaunchBind> granted = GrantsOf(guest, FolderKind.Shared)
+            .Where(grant => !grant.IsPending)
             .Select(grant => new LaunchBind(grant.HostPath, grant.GuestPath, grant.ReadOnly || guest.Spec.Shadow is not null)
             {
                 IsOperators = true,
@@ -166,7 +175,8 @@ internal static class HostFolders
             .SelectMany(version => version.Storage.Folders)
             .Where(state => state.IsLinked)
             .Select(state => state.Path)
-            .Union(Renamable(options));
+            .Union(Renamable(options))
+            .Union(options.Grants?.All.Where(grant => grant.IsAutomatic).Select(grant => grant.HostPath) ?? []);
 
     /// <summary>The paths to which the daemon may rename a state folder while a guest runs.</summary>
     public static IEnumerable<string> Renamable(GuestOptions options)
@@ -188,14 +198,28 @@ internal static class HostFolders
         }
     }
 
-    private static GrantedPath[] GrantsOf(Guest guest, FolderKind kind) =>
+    /// <summary>The grants of one kind that a guest gets when it starts.</summary>
+    public static GrantedPath[] GrantsOf(Guest guest, FolderKind kind) =>
         [
             .. from grant in guest.Folders.Options.Grants?.All ?? []
             where grant.Application == guest.Spec.Manifest.Application && grant.Kind == kind
             // A socket of a User-mode Linux guest exists only in its own kernel.
             where kind != FolderKind.Socket || guest.Spec.Isolation == Isolation.Namespace
+            where kind != FolderKind.Shared || HasMountPoint(guest, grant)
             select grant,
         ];
+
+    // A version from before an upload folder was added must still start, and cannot write to that part of its read-only tree.
+    private static bool HasMountPoint(Guest guest, GrantedPath grant) =>
+        guest.Spec.Manifest.PathInTree(grant.GuestPath) is not { } inner
+        || Directory.Exists(Path.Combine(guest.Spec.ReleaseTree, inner))
+        || guest.Spec.Manifest.Links.Any(link => ReleaseRules.Covers(link.Path, inner))
+        || guest.Folders.Options.Grants!.All.Any(outer => IsInside(grant, outer) && HasMountPoint(guest, outer));
+
+    /// <summary>Whether one shared folder is mounted inside another.</summary>
+    public static bool IsInside(GrantedPath inner, GrantedPath outer) =>
+        (inner.Application, inner.Kind) == (outer.Application, outer.Kind)
+        && inner.GuestPath.StartsWith(outer.GuestPath + "/", StringComparison.Ordinal);
 
     // A shadow's are in its bundle, which only root can enter.
     private static IEnumerable<LaunchBind> SocketBinds(Guest guest) =>

@@ -24,6 +24,10 @@ public static partial class VolatileFiles
             isRecipe: File.Exists(Path.Combine(guest.Spec.ReleaseTree, HiddenData.RecipeMarker))
         );
 
+    /// <summary>Whether a folder's name says that clients will not miss its files.</summary>
+    public static bool IsDisposable(string folder) =>
+        folder.Split('/').Any(name => name is "tmp" or "temp" or "log" or "logs" or "cache" or ['.', ..]);
+
     internal static string[] FindFolders(string layers, DateTimeOffset since, bool isRecipe, int entries = MaximalEntries)
     {
         SortedSet<string> found = new(StringComparer.Ordinal);
@@ -43,7 +47,7 @@ public static partial class VolatileFiles
         {
             // The guest has exited, or has no view of its layers.
         }
-        return [.. found.Take(MaximalFolders)];
+        return [.. found.OrderBy(IsDisposable).Take(MaximalFolders)];
 
         void Scan(string path, string guestPath, int depth)
         {

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using VersionManager.Contracts.Control;
 
 namespace VersionManager.Guests.Model;
@@ -7,6 +8,9 @@ public interface IGuestGrants
 {
     /// <summary>The grants of all applications.</summary>
     IReadOnlyList<GrantedPath> All { get; }
+
+    /// <summary>Records durably that a pending shared folder exists.</summary>
+    void MarkCreated(GrantedPath grant);
 }
 
 /// <summary>A <see cref="FolderGrant"/> of any kind but State, as the node keeps it.</summary>
@@ -23,4 +27,17 @@ public sealed record GrantedPath(
     string GuestPath,
     bool ReadOnly,
     bool IsMount
-);
+)
+{
+    /// <summary>Whether the daemon chose the place of a shared folder, for a release that names it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAutomatic { get; init; }
+
+    /// <inheritdoc cref="FolderInfo.NamedPath"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NamedPath { get; init; }
+
+    /// <summary>Whether the next guest creates the shared folder. Afterwards, a missing folder prevents a start.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPending { get; init; }
+}

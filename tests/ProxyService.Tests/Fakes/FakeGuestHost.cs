@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Guests;
 using VersionManager.Guests.Model;
@@ -23,6 +24,8 @@ internal sealed class FakeGuestHost : IGuestHost
     public event Action<ReleaseKey, string>? WorkerCrashed;
 
     public event Action? Changed;
+
+    public event Action<ReleaseManifest>? Booting;
 
     /// <summary>Called before each step: throws to make it fail, or waits to hold it.</summary>
     public Func<UpgradeStep, ReleaseKey, CancellationToken, Task> Before { get; set; } = (_, _, _) => Task.CompletedTask;
@@ -102,6 +105,7 @@ internal sealed class FakeGuestHost : IGuestHost
     )
     {
         await Before(UpgradeStep.Boot, release.Key, cancellation);
+        Booting?.Invoke(release.Manifest);
         Boots++;
         _seen = _seen.Add(release.Key);
         if (predecessor is not null)

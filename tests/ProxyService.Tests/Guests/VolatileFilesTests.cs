@@ -18,6 +18,7 @@ public sealed class VolatileFilesTests : IDisposable
     [InlineData("tmp/photo.jpg", "/tmp")]
     [InlineData("tmp/uploads/a tmp/uploads/1/b 0/upper/srv/.a", "/srv /tmp/uploads")]
     [InlineData("0/upper/tmp/a 0/upper/var/tmp/a", "/tmp /var/tmp")]
+    [InlineData("0/upper/a/.next/a 0/upper/a/log/a 0/upper/a/tmp/a 0/upper/a/up/a", "/a/up /a/.next /a/log")]
     [InlineData("tmp/hsperfdata_web/7 tmp/node-compile-cache/a tmp/.dotnet/shm/a tmp/pymp-x/a tmp/app.pid tmp/cache/a", "")]
     [InlineData("run/a 0/upper/run/a 0/upper/var/cache/a 0/upper/usr/__pycache__/a", "")]
     [InlineData("tmp/postgresql/log 0/upper/srv/a", "/srv", true)]

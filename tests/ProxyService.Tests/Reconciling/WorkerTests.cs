@@ -111,6 +111,25 @@ public sealed class WorkerTests
         await node.UntilAsync(() => LastOf(One) == "1.0 StartWorker" && node.Guests.Of(Two.Key) is null);
     }
 
+    [Fact]
+    public async Task Worker_PlacedOnAnotherNode_StopsAndStaysOffInTheNextVersion()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        RecordCommands(node);
+        await node.RunAsync(One);
+        await node.UntilAsync(() => LastOf(One) == "1.0 StartWorker");
+
+        await node.SendAsync("PUT", "/v1/deployments/jobs/worker", """{"runsWorker":false}""");
+        Assert.Equal("1.0 StopWorker", LastOf(One));
+        await node.RunAsync(Two);
+        await node.UntilAsync(() => node.Version(Two.Key)!.IsDefault && LastOf(One) == "1.0 DrainWorker");
+        Assert.DoesNotContain("2.0 StartWorker", _sent);
+
+        await node.SendAsync("PUT", "/v1/deployments/jobs/worker", """{"runsWorker":true}""");
+        await node.UntilAsync(() => LastOf(Two) == "2.0 StartWorker");
+        Assert.Equal("1.0 DrainWorker", LastOf(One));
+    }
+
     // The old worker is only drained, so that a long job does not delay the new one.
     private async Task UpgradeAsync(NodeHarness node)
     {

@@ -87,6 +87,8 @@ public sealed class ReleaseManifestReaderTests
     [InlineData("hostPorts", "[\"tcp/5432\"]", "isolation 'namespace'")]
     [InlineData("state[0]", "[\"var/lib\"]", "absolute", "state")]
     [InlineData("state", "[\"/srv/router/data\"]", "outside the tree")]
+    [InlineData("shared[0]", "[\"/srv\"]", "would hide the tree", "shared")]
+    [InlineData("shared[0]", "[\"/srv/router/uploads\"]", "no such folder", "shared")]
     [InlineData("isolation", "\"docker\"", "\"namespace\" or \"uml\"")]
     [InlineData("memory", "\"256\"", "M or G")]
     [InlineData("memory", "\"0M\"", "M or G")]
@@ -106,6 +108,19 @@ public sealed class ReleaseManifestReaderTests
         ReleaseFault fault = Assert.Single(FaultsOf(document));
         Assert.Equal(field, fault.Field);
         Assert.Contains(said, fault.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Vary:", "Origin", "not a header's name")]
+    [InlineData("Vary", "Origin\r\nSet-Cookie: a", "one line")]
+    [InlineData("content-length", "1", "sets content-length itself")]
+    public void Read_OfAnUnsafeAssetHeader_SaysSo(string name, string value, string said)
+    {
+        JsonObject document = Least();
+        document["gateway"] = JsonNode.Parse("""{"listen": "tcp/80", "upstream": 81, "assets": {"/": "."}}""");
+        document["gateway"]!["assetHeaders"] = new JsonObject { [name] = value };
+
+        Assert.Contains(said, Assert.Single(FaultsOf(document)).Message, StringComparison.Ordinal);
     }
 
     [Theory]
