@@ -54,9 +54,13 @@ public abstract class NodeCmdlet : VmCmdlet
             );
         if (_work.Count > 0)
             RunWork();
+        AfterWork();
         OrderErrors(_selected);
         base.EndProcessing();
     }
+
+    /// <summary>Runs when the enqueued work is done, before its errors are written.</summary>
+    private protected virtual void AfterWork() { }
 
     /// <summary>The current record's nodes, after wildcards and tags. One that matches nothing ends the cmdlet.</summary>
     private protected NodeReference[] SelectNodes()

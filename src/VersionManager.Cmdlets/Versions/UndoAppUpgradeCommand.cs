@@ -3,6 +3,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Rollbacks;
+using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
 
@@ -15,6 +16,7 @@ namespace VersionManager.Cmdlets;
 /// One prompt shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
 /// changed. Nodes that do not respond are reported and delay no other; they roll back when a peer reports the withdrawal.
 /// Gateway requests in flight get up to 300 s to finish. The command does not wait for them.
+/// It holds the rollout lock, and closes the version's open rollout. The plan says which writes are not copied back.
 /// With the cutover strategy, clients are first switched back, and the reverse hook copies their writes. The version is withdrawn
 /// only after every node has switched, so a node that is down blocks the rollback unless -Exclude names it.
 /// </remarks>
@@ -38,6 +40,8 @@ namespace VersionManager.Cmdlets;
 public sealed class UndoAppUpgradeCommand : CutoverCmdlet
 {
     private readonly List<(NodeReference Node, string Application, Version? Version)> _asked = [];
+    private readonly List<RollbackLock> _locks = [];
+    private readonly List<(RollbackPlan Plan, RollbackLock Lock)> _undone = [];
     private volatile string? _advice;
 
     /// <summary>The version to roll back. The default is the newest that is running, is upgrading or has failed on any of the
@@ -80,13 +84,49 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
                 $"Planning the rollback of {application.Key}",
                 work => new RollbackPlanner(Options, work).PlanUndoAsync(application.Key, nodes, versions, Obsolete, AllowMixed)
             );
-            if (plan is { Nodes.Count: > 0 } && IsConfirmed(plan) && StartKept(plan, nodes) is { } ready)
-                RollBack(ready);
+            if (plan is not ({ Nodes.Count: > 0 } or { ClosesRollout: true }) || !IsConfirmed(plan))
+                continue;
+            var held = new RollbackLock(plan, new RolloutAuthor(Signer, nodes));
+            _locks.Add(held);
+            if (
+                Prepare("Taking the rollout lock", held.AcquireAsync) is not null
+                && StartKept(plan, nodes) is { } ready
+                && RollBack(ready)
+            )
+                _undone.Add((plan, held));
         }
         _advice =
             $"Nodes that got the request roll back. See them with Get-AppVersion -Application {Application}; "
             + "run Undo-AppUpgrade with the version again for the others.";
         base.EndProcessing();
+    }
+
+    private protected override void AfterWork()
+    {
+        foreach ((RollbackPlan plan, RollbackLock held) in _undone)
+        {
+            if (plan.ClosesRollout)
+                Prepare(
+                    "Closing the rollout",
+                    async work =>
+                    {
+                        await held.CloseRolloutAsync(AcceptDataLoss, work).ConfigureAwait(false);
+                        return held;
+                    }
+                );
+            held.Dispose();
+        }
+        // Last, so that a script with $WarningPreference = 'Stop' still rolls back.
+        foreach (LeftWrites? left in _undone.Select(undone => undone.Plan.LeftWrites).Where(left => left is { IsCertain: true }))
+            WriteWarning(left!.Text);
+    }
+
+    /// <inheritdoc/>
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            _locks.ForEach(held => held.Dispose());
+        base.Dispose(disposing);
     }
 
     private bool IsConfirmed(RollbackPlan plan)
@@ -111,7 +151,7 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
         return null;
     }
 
-    private void RollBack(RollbackPlan plan)
+    private bool RollBack(RollbackPlan plan)
     {
         string retry = $"Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish; Get-AppTraffic shows each node.";
         _advice = $"Cutovers that have started continue, but the version is not withdrawn. {retry}";
@@ -126,11 +166,15 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
             Withdraw(plan, switched);
         else
             WriteWarning($"{plan.Application} {plan.From} was not withdrawn, because not every node switched back. {retry}");
+        return switched?.Count == plan.Cutovers.Count;
     }
 
     private void Withdraw(RollbackPlan plan, IReadOnlyDictionary<PlannedCutover, AppCutover?> switched)
     {
-        var withdrawal = new Withdrawal(plan.Application, new RollBackRequest(plan.From, Reason, Obsolete), Signer);
+        var withdrawal = new Withdrawal(plan.Application, new RollBackRequest(plan.From, Reason, Obsolete), Signer)
+        {
+            WritesLeftBehind = plan.LeftWrites?.Text,
+        };
         foreach (RollbackPlan.Step step in plan.Nodes)
         {
             AppCutover? back = switched.FirstOrDefault(cutover => cutover.Key.Covers(step.Node)).Value;

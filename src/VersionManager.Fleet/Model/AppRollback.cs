@@ -20,4 +20,7 @@ public sealed record AppRollback(string Node, string Application, Version From, 
 
     /// <summary>The same in one line; null if there was no cutover.</summary>
     public string? VerificationSummary { get; init; }
+
+    /// <summary>The writes that the older version lacks because nothing has copied them back; null for none.</summary>
+    public string? WritesLeftBehind { get; init; }
 }

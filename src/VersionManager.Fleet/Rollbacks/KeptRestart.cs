@@ -27,7 +27,13 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
                 .. nodes.ExceptBy(plan.Absent.Select(node => node.Name).Concat(plan.NotReached), node => node.Name),
             ];
             RollbackPlan? next = await work.RequireAsync(step =>
-                    new RollbackPlanner(options, step).PlanUndoAsync(plan.Application, taking, [plan.From], obsolete, allowMixed)
+                    new RollbackPlanner(options, step) { HasLock = true }.PlanUndoAsync(
+                        plan.Application,
+                        taking,
+                        [plan.From],
+                        obsolete,
+                        allowMixed
+                    )
                 )
                 .ConfigureAwait(false);
             return next is { Restarts: [var exited, ..] }

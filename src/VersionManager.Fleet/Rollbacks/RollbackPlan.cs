@@ -23,6 +23,16 @@ internal sealed record RollbackPlan(
     /// <summary>The nodes that are still switching to the version. Their cutovers are cancelled first.</summary>
     public IReadOnlyList<NodeReference> Switching { get; init; } = [];
 
+    /// <summary>The rollout status of each node that has reported one.</summary>
+    public IReadOnlyDictionary<NodeReference, RolloutStatus> Rollouts { get; init; } =
+        new Dictionary<NodeReference, RolloutStatus>();
+
+    /// <summary>Whether the version has an open rollout, which the rollback closes.</summary>
+    public bool ClosesRollout { get; init; }
+
+    /// <summary>The writes that the older version lacks; null if it has them all.</summary>
+    public LeftWrites? LeftWrites { get; init; }
+
     /// <summary>The nodes that must start the older version first. Cutovers can be planned only after that.</summary>
     public IReadOnlyList<Step> Restarts => [.. Nodes.Where(step => step.Start != TargetStart.None)];
 
@@ -120,9 +130,13 @@ internal sealed record RollbackPlan(
         string stop =
             $"{(Cutovers.Count + Restarts.Count == 0 ? "Stop" : "Then stop")} {Application} {From}"
             + (Cutovers.Count == 0 ? $" after up to {StopVersionRequest.RequestSeconds} s for requests in flight," : "");
+        string close = $"Close the open rollout of {Application} {From}.";
+        if (Nodes.Count == 0)
+            return close;
+        IEnumerable<string> notes = new[] { ClosesRollout ? close : null, LeftWrites?.Text }.OfType<string>();
         return string.Join(
             Environment.NewLine,
-            [.. start, .. cancel, .. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table]
+            [.. start, .. cancel, .. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table, .. notes]
         );
     }
 

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Cutovers;
 
@@ -7,9 +8,14 @@ namespace VersionManager.Fleet.Rollbacks;
 /// <summary>Plans the way back from a version, for <c>Undo-AppUpgrade</c> and for rollouts.</summary>
 internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
 {
+    private const int ManifestSources = 2;
+
     private static readonly TimeSpan LockRenewalTimeout = TimeSpan.FromSeconds(3);
 
     private readonly CutoverPlanner _cutovers = new(options, work);
+
+    /// <summary>Whether this command holds the rollout lock.</summary>
+    public bool HasLock { get; init; }
 
     /// <summary>Plans a rollback without changing a node. Returns null if its errors have been written.</summary>
     /// <exception cref="NodeException">The rollback is ambiguous, or a node would run nothing.</exception>
@@ -34,12 +40,24 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         // For a cutover, its planner reports unreachable nodes.
         if (!survey.NeedsCutover)
             work.Fail(survey.Failures);
-        RolloutStatus[] rollouts = await ReadRolloutsAsync(survey).ConfigureAwait(false);
-        bool hasOpenRollout =
-            rollouts.Select(status => status.Record?.Open()).MaxBy(record => record?.Number) is { IsOpen: true };
-        if (!hasOpenRollout)
-            await RequireUnlockedAsync(survey, rollouts).ConfigureAwait(false);
-        var plan = RollbackPlan.Make(survey, versions[0], allowMixed, hasOpenRollout);
+        Dictionary<NodeReference, RolloutStatus> rollouts = await ReadRolloutsAsync(survey).ConfigureAwait(false);
+        Version? open = rollouts.Values.Select(status => status.Record?.Open()).MaxBy(record => record?.Number)
+            is { IsOpen: true } last
+            ? last.Version
+            : null;
+        if (open is null && !HasLock)
+            await RequireUnlockedAsync(survey, rollouts.Values).ConfigureAwait(false);
+        // The newest version that runs is the older one, if the rollout was interrupted before it started its own.
+        Version? named = versions[0] ?? open;
+        if (open is not null && named == open && survey.Admitted.All(node => node.StateOf(open) is null))
+            return new RollbackPlan(application, open, [], [], []) { Rollouts = rollouts, ClosesRollout = true };
+        RollbackPlan plan = RollbackPlan.Make(survey, named, allowMixed, open is not null);
+        plan = plan with
+        {
+            Rollouts = rollouts,
+            ClosesRollout = open == plan.From,
+            LeftWrites = survey.NeedsCutover ? null : await FindLeftWritesAsync(survey, plan.From).ConfigureAwait(false),
+        };
         if (plan.Restarts.FirstOrDefault(step => step.Start != TargetStart.Fetch) is { } restart)
             await RequireMembersAsync(survey, restart.Node).ConfigureAwait(false);
         NodeTraffic[] affected = [.. survey.Nodes.Where(node => !plan.Absent.Contains(node.Node))];
@@ -97,24 +115,37 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
     }
 
     // A node that cannot tell must not block a rollback.
-    private async Task<RolloutStatus[]> ReadRolloutsAsync(TrafficSurvey survey)
+    private async Task<Dictionary<NodeReference, RolloutStatus>> ReadRolloutsAsync(TrafficSurvey survey)
     {
         SurveyResult<RolloutStatus> result = await work.AskAsync(
                 survey.Nodes.Where(node => node.Capabilities.Has(Capability.Rollouts)).Select(node => node.Node),
                 (node, timeout) => node.Client.GetRolloutAsync(survey.Application, null, 0, timeout)
             )
             .ConfigureAwait(false);
-        return [.. result.Responses.Select(response => response.Value)];
+        return result.Responses.ToDictionary();
+    }
+
+    private async Task<LeftWrites?> FindLeftWritesAsync(TrafficSurvey survey, Version from)
+    {
+        IEnumerable<NodeReference> served = survey
+            .Admitted.Where(node => node.Versions.Any(known => known.Version == from && (known.IsDefault || known.HasServed)))
+            .Select(node => node.Node);
+        SurveyResult<byte[]> result = await work.AskAsync(
+                served.Take(ManifestSources),
+                (node, timeout) => node.Client.GetManifestAsync(survey.Application, from, timeout)
+            )
+            .ConfigureAwait(false);
+        return result.Responses is [var first, ..] ? LeftWrites.Of(ReleaseManifestReader.Read(first.Value)) : null;
     }
 
     // The lease of a command that has ended is not renewed.
-    private async Task RequireUnlockedAsync(TrafficSurvey survey, RolloutStatus[] rollouts)
+    private async Task RequireUnlockedAsync(TrafficSurvey survey, IEnumerable<RolloutStatus> rollouts)
     {
         RolloutLock[] before = [.. rollouts.Select(status => status.Lock).OfType<RolloutLock>()];
         if (before is [])
             return;
         await Task.Delay(LockRenewalTimeout, work.Cancellation).ConfigureAwait(false);
-        RolloutStatus[] after = await ReadRolloutsAsync(survey).ConfigureAwait(false);
+        IEnumerable<RolloutStatus> after = (await ReadRolloutsAsync(survey).ConfigureAwait(false)).Values;
         if (after.Select(status => status.Lock).OfType<RolloutLock>().Except(before).FirstOrDefault() is { } renewed)
             throw new NodeException(
                 NodeErrorKind.RolloutLocked,

@@ -40,7 +40,10 @@ internal static class RollbackTargets
             ?? versions.FirstOrDefault(v =>
                 v.Version == target
                 && v.State == AppVersionState.Running
-                && v is { PendingSettings: [_, ..] } or { IsRestartable: true, Health: HealthState.Unhealthy }
+                && v
+                    is { PendingSettings: [_, ..] }
+                        or { PendingFolders: [_, ..] }
+                        or { IsRestartable: true, Health: HealthState.Unhealthy }
             );
     }
 

@@ -6,6 +6,9 @@ namespace VersionManager.Fleet.Rollbacks;
 /// <summary>Withdraws the version of a <see cref="RollbackPlan"/>, once no cutover to it runs and it holds no data.</summary>
 internal sealed class Withdrawal(string application, RollBackRequest request, RecordSigner signer)
 {
+    /// <inheritdoc cref="AppRollback.WritesLeftBehind"/>
+    public string? WritesLeftBehind { get; init; }
+
     /// <summary>Cancels the cutovers to the version, and returns the nodes where that failed.</summary>
     public static Task<IReadOnlyList<NodeReference>> CancelCutoversAsync(RollbackPlan plan, FleetWork work) =>
         work.TellAsync(plan.Switching, (node, timeout) => node.Client.CancelUpgradeAsync(plan.Application, plan.From, timeout));
@@ -21,6 +24,7 @@ internal sealed class Withdrawal(string application, RollBackRequest request, Re
                 Pause = cutover?.Pause,
                 Verification = cutover?.Verification ?? [],
                 VerificationSummary = cutover?.VerificationSummary,
+                WritesLeftBehind = WritesLeftBehind,
             }
         );
         if (result.PendingSettings is { } names)

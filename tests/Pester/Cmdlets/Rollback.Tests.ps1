@@ -69,6 +69,29 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
         }
     }
 
+    It 'holds the rollout lock while it withdraws the version' {
+        Set-FakeRollout $first
+        Set-Version $first ([ordered]@{ '1.1' = 'Running'; '2.0' = 'Running' })
+        Set-FakeAnswer $first 'POST /v1/versions/web/rollback' '{"application":"web","from":"2.0","to":"1.1"}'
+
+        $null = Undo-AppUpgrade web -Node $name -Force
+
+        "$((Get-FakeRequest $first -Changing).line)" | Should -BeLike 'PUT */lock*POST */rollback*DELETE */lock*'
+    }
+
+    It 'says in its plan, a warning and its result which writes stay behind' {
+        $null = New-FakeDaemonFile "$((New-Item -ItemType Directory "$TestDrive/store").FullName)/run"
+        $null = New-AppRelease "$TestDrive/store" web 2.0 run -State /data -Port tcp/8500
+        $versions = @{ version = '1.1'; state = 'Running' }, @{ version = '2.0'; state = 'Running'; hasServed = $true }
+        Set-FakeAnswer $first 'GET /v1/versions' (New-FakeList versions $versions)
+        Set-FakeAnswer $first 'GET /v1/releases/web/2.0' (Get-Content "$TestDrive/store/release.json" -Raw)
+
+        $result = Invoke-InSession { Undo-AppUpgrade web -Node $args[0] } -ArgumentList $name -Answer Yes
+
+        $result.Errors | Should -BeNullOrEmpty
+        $result.Questions[0], $result.Warnings[0], $result.Output.WritesLeftBehind | Should -BeLike '*not copied back*(/data)*'
+    }
+
     It 'reports nodes that do not answer, and goes on with the others' {
         Set-Version $first, $second ([ordered]@{ '1.1' = 'Running'; '2.0' = 'Running' })
         Set-FakeAnswer $third 'GET /v1/versions' (New-HeldAnswer '[]')

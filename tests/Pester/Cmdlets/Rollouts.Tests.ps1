@@ -136,6 +136,31 @@ Describe 'Invoke-AppUpgrade' -Tag Unit {
         "$($running.Result().Errors)" | Should -BeLike '*wrong prices*'
     }
 
+    It 'closes an open rollout in Undo-AppUpgrade, also before any node has its version' {
+        $running = Start-BlockedRollout
+        $running.Stop()
+        $null = $running.Result()
+        Set-FakeAnswer $nodes 'GET /v1/versions' (New-FakeList versions @{ version = '1.0'; state = 'Running' })
+
+        Undo-AppUpgrade web -Node $nodes.name -Force -ErrorAction Stop 6>$null
+
+        (Get-AppRollout web).State | Should -Be RolledBack
+        Get-FakeRequest $nodes -Like '*/rollback' | Should -BeNullOrEmpty
+    }
+
+    It 'fails pwsh -File at Ctrl-C' {
+        Set-Content "$TestDrive/job.ps1" @"
+Import-Module '$((Get-Module VersionManager).ModuleBase)'
+Connect-VmNode ro1 -ConfigPath '$($nodes[0].configPath)' |
+    Invoke-AppUpgrade '$folder' -ObserveSec 0 -Gate { sh -c "kill -INT `$PID"; Start-Sleep 60 }
+"@
+        # A suite that runs in the background inherits an ignored SIGINT.
+        $output = env --default-signal=INT (Join-Path $PSHOME pwsh) -NoProfile -File "$TestDrive/job.ps1" 2>&1
+
+        $LASTEXITCODE | Should -Be 1
+        "$output" | Should -BeLike '*holds its position*'
+    }
+
     It 'ends the script and fails pwsh <_>' -ForEach '-File', '-Command' {
         Set-Content "$TestDrive/job.ps1" @"
 Import-Module '$((Get-Module VersionManager).ModuleBase)'

@@ -23,6 +23,26 @@ internal sealed class RolloutNode(string application, RolloutMember member, Node
     public NodeReference Reference =>
         _reference ?? throw new NodeException(NodeErrorKind.MemberNotFound, Member, $"{Member} is not connected.");
 
+    /// <summary>The nodes that can grant the lock, in the same order for every operator; null if none can.</summary>
+    public static RolloutFleet? FleetToLock(string application, IEnumerable<VmNode?> nodes, RolloutAuthor author)
+    {
+        VmNode[] able =
+        [
+            .. nodes
+                .OfType<VmNode>()
+                .Where(node => node.IPAddress is not null && node.Capabilities.Contains(Capability.Rollouts))
+                .DistinctBy(node => node.IPAddress)
+                .OrderBy(node => node.IPAddress, StringComparer.Ordinal),
+        ];
+        RolloutNode[] members =
+        [
+            .. able.Select(node => new RolloutNode(application, new(node.Name, node.IPAddress!, default), new(node))),
+        ];
+        return able is []
+            ? null
+            : new(application, members, able.All(node => node.Coordinator.Count > 0), author, TimeProvider.System);
+    }
+
     public Task<RolloutStatus> GetAsync(long? after, CancellationToken cancellation) =>
         CallAsync(
             (client, token) => client.GetRolloutAsync(application, after, PollSeconds, token),
