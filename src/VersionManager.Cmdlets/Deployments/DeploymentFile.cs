@@ -13,7 +13,7 @@ internal sealed class DeploymentFile
 {
     public const string DefaultName = "deploy.psd1";
 
-    private static readonly string[] Keys =
+    public static readonly string[] Keys =
     [
         "Application",
         "Nodes",
@@ -22,6 +22,8 @@ internal sealed class DeploymentFile
         "Settings",
         "Secrets",
         "Gateway",
+        "Folders",
+        "WorkerHost",
         "Rollout",
     ];
 

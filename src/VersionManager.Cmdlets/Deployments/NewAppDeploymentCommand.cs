@@ -138,6 +138,10 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
                     SigningKey = {{Quote($"{keys}/{DeploymentKeys.Publisher}")}}
                     # HealthHook = '/usr/bin/curl', '-fsS', 'http://localhost:{{Port}}/'
                     # Asset    = @{ '/assets' = 'public/assets' }
+
+                    # All versions on a host share the State folders, which by default are an image's volumes.
+                    SharedState = $true
+                    # State     = 'uploads'    # the application's other files are read-only
                 }
 
                 # Environment variables. Secrets are names only: values come from $env:{{DesiredState.SecretPrefix}}NAME.
@@ -147,6 +151,7 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
                 # Parameters of Invoke-AppUpgrade.
                 Rollout     = @{
                     Keep = 2
+                    AcceptDataLoss = $false    # refuses to discard files that a version has written outside its folders
                     # MinimumSample = 50    # pauses the rollout if the site has too little traffic
                 }
             }

@@ -136,6 +136,8 @@ internal sealed class ParameterSection
         );
         if (found is not null)
             return Restriction(found) is { } reason ? throw _file.Error(at, $"{_name}.{found.Name} {reason}") : found;
+        if (DeploymentFile.Keys.Contains(key, StringComparer.OrdinalIgnoreCase))
+            throw _file.Error(at, $"'{key}' is not a key of {_name}. It belongs at the top level of the file.");
         string[] keys =
         [
             .. _parameters.Where(each => Restriction(each) is null).Select(each => each.Name).Order(StringComparer.Ordinal),

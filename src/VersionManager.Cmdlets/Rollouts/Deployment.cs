@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using System.Management.Automation.Language;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Deployments;
 
 namespace VersionManager.Cmdlets;
@@ -40,6 +41,23 @@ internal sealed class Deployment(DeploymentFile file, PSCmdlet caller)
         new[] { Nodes, Install, Release, Rollout }
             .SelectMany(section => section.LocalFiles)
             .Where(path => path != Folder || Release["Image"] is not null);
+
+    public string? WorkerHost => file["WorkerHost"] is { } host ? file.Text(host, "WorkerHost") : null;
+
+    /// <summary>The host path of each shared folder, by its path in the guest.</summary>
+    public Dictionary<string, string> ReadFolders()
+    {
+        Dictionary<string, string> folders = [];
+        foreach ((string key, Ast value) in file.Entries(file["Folders"], "Folders"))
+        {
+            (string guest, string host) = (key.TrimEnd('/'), file.Text(value, "A folder on the hosts").TrimEnd('/'));
+            if ((ReleaseRules.Folder(guest) ?? ReleaseRules.WorkingFolder(host)) is { } fault)
+                throw file.Error(value, $"Folders: {fault} Write 'PATH IN THE GUEST' = 'PATH ON THE HOSTS'.");
+            if (folders.ContainsValue(host) || !folders.TryAdd(guest, host))
+                throw file.Error(value, $"Folders has {guest} or {host} twice.");
+        }
+        return folders;
+    }
 
     /// <summary>The settings and secrets by name. A secret is null if its environment variable is not set.</summary>
     public Dictionary<string, SetSettingRequest?> ReadSettings()

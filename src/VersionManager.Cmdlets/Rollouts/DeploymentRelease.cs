@@ -1,4 +1,5 @@
 using VersionManager.Contracts;
+using VersionManager.Fleet;
 using VersionManager.Fleet.Building;
 using VersionManager.Fleet.Deployments;
 using VersionManager.Fleet.Releases;
@@ -23,11 +24,20 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
             .Concat(keys)
     );
 
-    /// <summary>The release that is already in the folder.</summary>
-    public ReleaseFolder Load() =>
-        File.Exists(Path.Combine(_folder, WellKnown.ManifestName))
-            ? Check(ReleaseFolder.Load(_folder))
-            : throw deployment.File.Error(null, "Give the version to deploy with -Version.");
+    /// <summary>The release that is already in the folder, or a placeholder.</summary>
+    public ReleaseFolder Load()
+    {
+        try
+        {
+            if (File.Exists(Path.Combine(_folder, WellKnown.ManifestName)))
+                return Check(ReleaseFolder.Load(_folder));
+        }
+        catch (ReleaseException) when (UnfinishedMarker.IsIn(_folder))
+        {
+            // The run needs nothing that a refused one has left.
+        }
+        return ReleaseFolder.Placeholder(_folder, deployment.Application);
+    }
 
     /// <summary>Makes the release in the folder, or in <paramref name="scratch"/>.</summary>
     public ReleaseFolder Make(
@@ -56,7 +66,10 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
             Exclude = exclude,
             Force = true,
         };
-        NewAppReleaseCommand.Make(addDefaults(request), target, caller);
+        request = addDefaults(request);
+        // First, because the process may be killed at any moment.
+        UnfinishedMarker.Write(target);
+        NewAppReleaseCommand.Make(request, target, caller);
         var release = ReleaseFolder.Load(target);
         // The copy is outside the repository.
         if (scratch is not null)

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Management.Automation;
+using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Deployments;
 using VersionManager.Fleet.Install;
@@ -18,7 +19,8 @@ public sealed partial class InvokeAppUpgradeCommand
     private string[] _fromFile = [];
 
     /// <summary>Makes a release with this version, as the deployment file describes it. Without a version here or in the file,
-    /// the folder's existing release is rolled out; if that was rolled back, the file applies to the active version.</summary>
+    /// the file applies to the nodes' release, or to a newer one that New-AppRelease or a completed deployment has left in the
+    /// folder. -UpdateSecret alone deploys no newer release.</summary>
     [Parameter(Position = 1)]
     [ValidateNotNull]
     [VersionTransformation]
@@ -49,6 +51,11 @@ public sealed partial class InvokeAppUpgradeCommand
     [NumberTransformation]
     public int LockTimeoutSec { get; set; }
 
+    /// <summary>With a deployment file, first rolls back an open rollout of another release, such as one that a cancelled job has
+    /// left. It needs the lock, so it does not interrupt a running command.</summary>
+    [Parameter]
+    public SwitchParameter ReplaceRollout { get; set; }
+
     private LockOptions Locking => new(Force, TimeSpan.FromSeconds(LockTimeoutSec));
 
     // Other nodes of the session may belong to another application or environment.
@@ -78,9 +85,9 @@ public sealed partial class InvokeAppUpgradeCommand
     {
         if (DeploymentFile.Find(subject) is not { } path)
         {
-            if (Version is not null || Release is not null || UpdateSecret is not null || LockTimeoutSec > 0)
+            if (Version is not null || Release is not null || UpdateSecret is not null || LockTimeoutSec > 0 || ReplaceRollout)
                 throw Refusal(
-                    $"-LockTimeoutSec, -UpdateSecret, -Version and -Release need a {DeploymentFile.DefaultName} "
+                    $"-LockTimeoutSec, -ReplaceRollout, -UpdateSecret, -Version and -Release need a {DeploymentFile.DefaultName} "
                         + $"in '{subject}'. See New-AppDeployment."
                 );
             return;
@@ -128,12 +135,14 @@ public sealed partial class InvokeAppUpgradeCommand
             throw Refusal($"-UpdateSecret needs {unset} in Secrets, and its value in $env:{DesiredState.SecretPrefix}{unset}.");
         using ScratchFolder? scratch = IsWhatIf ? new ScratchFolder() : null;
         var source = new DeploymentRelease(file, this, KeyFiles());
+        Dictionary<string, string> folders = file.ReadFolders();
+        bool keepsVersions = Keep > 0 || file.Rollout[nameof(Keep)] is > 0;
         ReleaseFolder release = Version is null
             ? source.Load()
             : source.Make(
                 Version,
                 scratch,
-                request => Execute((_, work) => MigrationDefault.ApplyAsync(request, nodes, work)),
+                request => Execute((_, work) => ReleaseDefaults.ApplyAsync(request, keepsVersions, nodes, work)),
                 Cancellation
             );
         string[] hosts = HostsOf(file);
@@ -148,10 +157,18 @@ public sealed partial class InvokeAppUpgradeCommand
             ReplacedSecrets = UpdateSecret ?? [],
             Gateway = SetAppGatewayCommand.RequestOf(name => file.Gateway[name]),
             Hosts = hosts,
+            Folders = folders,
+            WorkerHost = file.WorkerHost,
+            ProtectsFilesInMemory = file.Rollout[nameof(AcceptDataLoss)] is SwitchParameter { IsPresent: false },
             Untagged = [.. hosts.Where(name => !NodeSelector.HasTag(name, (string[]?)file.Rollout[nameof(Tag)]))],
             MayInstall = file.Install.IsPresent,
         };
-        using var deployment = new FleetDeployment(desired, release, author, nodes) { HasVersion = Version is not null };
+        using var deployment = new FleetDeployment(desired, release, author, nodes)
+        {
+            HasVersion = Version is not null,
+            OptionsFor = OptionsFor,
+            ReplacesRollout = ReplaceRollout,
+        };
         // -Force takes another operator's lock only for a plan that has passed its checks, and was confirmed.
         PreparedDeployment prepared = Execute((_, work) => deployment.PrepareAsync(IsWhatIf || Force ? null : Locking, work));
         VmNode[] connected = [.. nodes.Select(node => NodeRegistry.Shared.Find(node.Name)).OfType<VmNode>()];
@@ -159,10 +176,19 @@ public sealed partial class InvokeAppUpgradeCommand
             WriteWarning(warning);
         foreach (string note in DeploymentText.Unmanaged(desired, prepared.Observed))
             WriteHost(note);
-        if (prepared.Plan.Steps is [])
+        if (!prepared.HasWork)
+        {
+            MarkDeployed(deployment);
             WriteUnchanged(prepared.Upgrade!);
+        }
         else if (ConfirmPlan(prepared.Heading(deployment.File), prepared.Lines(deployment.File)))
             Apply(deployment, prepared);
+    }
+
+    private void MarkDeployed(FleetDeployment deployment)
+    {
+        if (!IsWhatIf && deployment.Release.Source is null)
+            UnfinishedMarker.Remove(deployment.Release.Path);
     }
 
     private void Apply(FleetDeployment deployment, PreparedDeployment prepared)
@@ -174,12 +200,13 @@ public sealed partial class InvokeAppUpgradeCommand
         prepared = Execute((_, work) => deployment.BeginAsync(prepared, Locking, install, work));
         ConfirmDrain(prepared.Plan.NodesOf(DeploymentAction.Drain));
         var driver = new DriverSettings(ApprovalTimeoutSec: ApprovalTimeoutSec);
-        WriteSuccess(
-            Drive(
-                "The deployment holds its position. Run it again to finish. Stop-AppRollout rolls back an open rollout.",
-                (output, work) => deployment.ApplyAsync(prepared, driver with { Gates = output.Gates(Gate) }, work)
-            )
+        AppRollout result = Drive(
+            "The deployment holds its position. Run it again to finish. Stop-AppRollout rolls back an open rollout.",
+            (output, work) => deployment.ApplyAsync(prepared, driver with { Gates = output.Gates(Gate) }, work)
         );
+        if (result.State == RolloutState.Completed)
+            MarkDeployed(deployment);
+        WriteSuccess(result);
     }
 
     // Not -Force or -Confirm:$false: an existing script with an incomplete inventory would then stop hosts.

@@ -182,7 +182,8 @@ public sealed partial class InvokeAppUpgradeCommand
     [PauseTransformation]
     public TimeSpan? MaxPause { get; set; }
 
-    /// <summary>Allows a cutover release without a reverse hook, whose rollback loses the new version's writes.</summary>
+    /// <summary>Allows a cutover release without a reverse hook, whose rollback loses the new version's writes. With a
+    /// deployment file, also allows a version that lacks the active one's files.</summary>
     [Parameter]
     public SwitchParameter AcceptDataLoss { get; set; }
 

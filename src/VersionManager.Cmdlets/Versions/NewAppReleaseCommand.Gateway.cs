@@ -9,4 +9,9 @@ public sealed partial class NewAppReleaseCommand
     /// them to the pages of every other version. A folder is relative to the release, or absolute in its image.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public IDictionary? Asset { get; set; }
+
+    /// <summary>Headers for the assets that the gateway serves: <c>@{ 'Access-Control-Allow-Origin' = '*' }</c>.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [TextTransformation]
+    public IDictionary? AssetHeader { get; set; }
 }

@@ -53,11 +53,13 @@ public sealed partial class NewAppReleaseCommand
             Image = string.IsNullOrEmpty(Image) ? null : Image,
             SigningKey = caller.FullPathOf(SigningKey),
             Clustered = given.ContainsKey(nameof(Clustered)) ? Clustered.IsPresent : null,
+            SharedState = given.ContainsKey(nameof(SharedState)) ? SharedState.IsPresent : null,
             ReadOnlyRoot = given.ContainsKey(nameof(ReadOnlyRoot)) ? ReadOnlyRoot.IsPresent : null,
             LoopbackClients = given.ContainsKey(nameof(LoopbackClients)) ? LoopbackClients.IsPresent : null,
             MigrationStart = given.ContainsKey(nameof(MigrationStart)) ? MigrationStart : null,
             Gateway = Gateway is null ? null : PlainValue.Of(Gateway),
             Asset = Asset is null ? null : PlainValue.Of(Asset),
+            AssetHeader = AssetHeader is null ? null : PlainValue.Of(AssetHeader),
             Hooks = new()
             {
                 Health = HealthHook,

@@ -169,6 +169,11 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? State { get; set; }
 
+    /// <summary>All versions on a node share the state folders, as uploads need. A folder may then be inside -GuestPath, or
+    /// relative to the working folder. Without this, each version starts with its own.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public SwitchParameter SharedState { get; set; }
+
     /// <summary>The kind of guest: Namespace (a container, the default) or Uml (User-mode Linux, with its own kernel).</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public Isolation Isolation { get; set; }
@@ -256,8 +261,10 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
         ReleaseRequest request = ToRequest(this, MyInvocation.BoundParameters);
         try
         {
-            if (Make(request, folder, this, ParameterSetName == OfDistribution ? InstallDistribution : null) is { } release)
-                WriteObject(AppRelease.Of(release.Manifest, folder, release.Signature is not null));
+            if (Make(request, folder, this, ParameterSetName == OfDistribution ? InstallDistribution : null) is not { } release)
+                return;
+            UnfinishedMarker.Remove(folder);
+            WriteObject(AppRelease.Of(release.Manifest, folder, release.Signature is not null));
         }
         catch (NodeException error)
         {

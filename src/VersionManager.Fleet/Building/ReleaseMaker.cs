@@ -50,14 +50,39 @@ internal sealed class ReleaseMaker(ReleaseRequest request, string folder, Cancel
         ReleaseManifest manifest = request.Image is { } image
             ? ManifestOfImage(image, recipe)
             : request.Manifest(recipe?.Defaults);
+        if (request.SharedState == true && manifest.State.Count > 0)
+            manifest = ShareState(manifest);
         if (request.PrefersMigrationOnce && manifest.CanMigrateOnce())
             return manifest with { Migration = (manifest.Migration ?? new()) with { Start = MigrationStart.Once } };
         if (request.PrefersMigrationOnce)
             Warn(
                 "The release has state folders or a verify hook, so every node runs the migrate hook, possibly at the same time. "
-                    + "If it should, set MigrationStart = 'Automatic'."
+                    + "If it should, set MigrationStart = 'Automatic'. For uploads, set SharedState = $true."
             );
         return manifest;
+    }
+
+    private static ReleaseManifest ShareState(ReleaseManifest manifest)
+    {
+        if (manifest.Strategy == ReleaseStrategy.Cutover)
+            throw new ReleaseFormatException([
+                new("shared", "does not suit a cutover, which copies each version's own data. Leave out -SharedState."),
+            ]);
+        string[] state = [.. manifest.State.Select(Absolute).Distinct()];
+        if (state.Select(ReleaseRules.Folder).OfType<string>().FirstOrDefault() is { } fault)
+            throw new ReleaseFormatException([new("state", fault)]);
+        return manifest with
+        {
+            State = [],
+            Shared = [.. state.Where(path => !state.Any(outer => outer != path && ReleaseRules.Covers(outer, path)))],
+        };
+
+        // The application names its upload folder relative to where it runs.
+        string Absolute(string path)
+        {
+            string folder = (path.StartsWith("./", StringComparison.Ordinal) ? path[2..] : path).TrimEnd('/');
+            return path.StartsWith('/') ? folder : $"{(manifest.WorkingFolder ?? manifest.Path).TrimEnd('/')}/{folder}";
+        }
     }
 
     private ReleaseManifest ManifestOfImage(string image, Recipe? recipe)

@@ -44,11 +44,13 @@ internal sealed record ReleaseRequest
     public string? Image { get; init; }
     public string? SigningKey { get; init; }
     public bool? Clustered { get; init; }
+    public bool? SharedState { get; init; }
     public bool? ReadOnlyRoot { get; init; }
     public bool? LoopbackClients { get; init; }
     public MigrationStart? MigrationStart { get; init; }
     public IReadOnlyDictionary<string, object?>? Gateway { get; init; }
     public IReadOnlyDictionary<string, object?>? Asset { get; init; }
+    public IReadOnlyDictionary<string, object?>? AssetHeader { get; init; }
     public ReleaseHooks Hooks { get; init; } = new();
 
     /// <summary>Whether the migrate hook runs once if the release allows it. An image's volumes can rule that out.</summary>
@@ -146,6 +148,8 @@ internal sealed record ReleaseRequest
 
     private GatewayManifest? GatewaySection()
     {
+        if (AssetHeader is { Count: > 0 } && Asset is not { Count: > 0 })
+            throw new ReleaseFormatException([new("gateway.assets", "is missing. -AssetHeader needs -Asset.")]);
         if (Asset is not { Count: > 0 })
             return Gateway is null ? null : GatewayFields.Read(Gateway);
         if (Gateway is null)
@@ -156,7 +160,10 @@ internal sealed record ReleaseRequest
         Dictionary<string, object?> assets = [];
         foreach ((string prefix, object? folder) in Asset)
             assets["/" + prefix.Trim('/')] = folder is string text ? Tidy(text.Replace('\\', '/').TrimEnd('/')) : folder;
-        return GatewayFields.Read(new Dictionary<string, object?>(Gateway) { ["assets"] = assets });
+        var fields = new Dictionary<string, object?>(Gateway) { ["assets"] = assets };
+        if (AssetHeader is { Count: > 0 })
+            fields["assetHeaders"] = AssetHeader;
+        return GatewayFields.Read(fields);
 
         static string Tidy(string folder) => folder.StartsWith("./", StringComparison.Ordinal) ? folder[2..] : folder;
     }

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet;
 
@@ -13,6 +14,16 @@ internal sealed partial class NodeClient
 
     public Task RestoreDeploymentAsync(string application, CancellationToken cancellation) =>
         SendAsync(HttpMethod.Post, DeploymentPath(application) + "/restore", null, TimeSpan.Zero, cancellation);
+
+    /// <summary>Allows or forbids the worker. The node waits for its last job, for up to the release's stop timeout.</summary>
+    public Task SetWorkerAsync(string application, bool runsWorker, CancellationToken cancellation) =>
+        SendAsync(
+            HttpMethod.Put,
+            DeploymentPath(application) + "/worker",
+            JsonOf(new SetWorkerRequest(runsWorker)),
+            TimeSpan.FromSeconds(ReleaseChecks.LongestTimeoutSeconds),
+            cancellation
+        );
 
     private static string DeploymentPath(string application) => $"/v1/deployments/{Escape(application)}";
 }

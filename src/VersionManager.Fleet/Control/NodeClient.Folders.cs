@@ -6,10 +6,18 @@ namespace VersionManager.Fleet;
 internal sealed partial class NodeClient
 {
     /// <summary>The state folders and grants of all applications.</summary>
-    public async Task<IReadOnlyList<FolderInfo>> GetFoldersAsync(CancellationToken cancellation)
+    public Task<IReadOnlyList<FolderInfo>> GetFoldersAsync(CancellationToken cancellation) => GetFoldersAsync(null, cancellation);
+
+    /// <summary>Those of one application. Older daemons return all.</summary>
+    public async Task<IReadOnlyList<FolderInfo>> GetFoldersAsync(string? application, CancellationToken cancellation)
     {
         await RequireFoldersAsync(cancellation).ConfigureAwait(false);
-        return await GetAsync("/v1/folders", ContractsJson.Default.IReadOnlyListFolderInfo, cancellation).ConfigureAwait(false);
+        return await GetAsync(
+                "/v1/folders" + Query(("application", application)),
+                ContractsJson.Default.IReadOnlyListFolderInfo,
+                cancellation
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Grants a host path to an application.</summary>

@@ -44,11 +44,7 @@ internal sealed class DeploymentActions(
         };
     }
 
-    public async Task<ObservedState> ObserveAsync()
-    {
-        FleetSnapshot fleet = await deployment.Preflight(work).ReadAsync(deployment.Nodes).ConfigureAwait(false);
-        return _observed = await deployment.Reader.ReadAsync(fleet, work).ConfigureAwait(false);
-    }
+    public async Task<ObservedState> ObserveAsync() => _observed = await deployment.ObserveAsync(work).ConfigureAwait(false);
 
     // The lease lapses when this machine sleeps, or loses its network for ten seconds.
     public async Task RequireLockAsync()
@@ -124,13 +120,17 @@ internal sealed class DeploymentActions(
     {
         DeploymentAction action = step.Action;
         VmNode target = await (
-            action == Drain ? deployment.Reader.ConnectAsync(node.Node.Host!, work) : ConnectAsync(node)
+            prepared.Observed.Deleted.Contains(node.Node)
+                ? deployment.Reader.ConnectAsync(node.Node.Host!, work)
+                : ConnectAsync(node)
         ).ConfigureAwait(false);
         if (action == Drain)
             await _processes.StopAsync(target).ConfigureAwait(false);
         Task applying = action switch
         {
             Configure => ConfigureAsync(target.Client, node),
+            GrantFolders => GrantAsync(target.Client, node),
+            ForbidWorker or AllowWorker => target.Client.SetWorkerAsync(_application, action == AllowWorker, work.Cancellation),
             Restart => _processes.RestartAsync(target, node, withGates: true),
             Start => _processes.StartAsync(target, node),
             RestartStandbys => _processes.RestartStandbysAsync(target),
@@ -157,6 +157,12 @@ internal sealed class DeploymentActions(
             await client.RemoveSettingAsync(_application, name, noRollback: false, work.Cancellation).ConfigureAwait(false);
         foreach ((string name, SetSettingRequest request) in node.Set)
             await client.SetSettingAsync(_application, name, request, work.Cancellation).ConfigureAwait(false);
+    }
+
+    private async Task GrantAsync(NodeClient client, NodeChanges node)
+    {
+        foreach (FolderGrant grant in node.Grants)
+            await client.GrantFolderAsync(_application, grant, work.Cancellation).ConfigureAwait(false);
     }
 
     private async Task CopyOlderSettingsAsync(IReadOnlyList<NodeChanges> sources, NodeClient target, DeploymentRecord record)

@@ -11,6 +11,8 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
     {
         if (!file.MayInstall && Names(plan.NodesOf(InstallDaemon)) is { } bare)
             yield return $"The daemon is not installed on {bare}. Add an Install section to the file, or run Install-VmNode.";
+        foreach (string problem in OfWorkerHost())
+            yield return problem;
         IEnumerable<string?> gateway = plan
             .Steps.SelectMany(step => step.Nodes)
             .Select(node => GatewaySection.FindFault(node.Gateway));
@@ -22,7 +24,7 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
         IEnumerable<NodeState> behind = observed.Nodes.Where(node =>
             node.Snapshot.Active is { } active && active < file.Release.Version
         );
-        if (Names(behind.Except(plan.NodesOf(RollOut))) is { } left)
+        if (Names(behind.Except(plan.NodesOf(RollOut)).Except(plan.NodesOf(Start))) is { } left)
             yield return $"An older version is active on {left}, outside the rollout of {file.Name}. Finish that if it is open, "
                 + "and deploy to these nodes with -Node.";
         if (file.Release.Clustered && Names(plan.NodesOf(Drain).Where(node => node.Snapshot.LiveVersions.Any())) is { } members)
@@ -37,6 +39,9 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
         if (Names(observed.Nodes.Where(node => node.Snapshot.Error is not null)) is { } down)
             yield return $"The file cannot be applied to {down}. A node that returns keeps its settings until the next run, "
                 + "and starts no version that needs others.";
+        IEnumerable<NodeState> silent = observed.Nodes.Concat(observed.Deleted).Where(node => node.Snapshot.Error is not null);
+        if (file.WorkerHost is { } host && MovesWorker && Names(silent) is { } unknown)
+            yield return $"The worker starts on {host}, but cannot be stopped on {unknown}. Deploy again when that returns.";
         if (Names(observed.Nodes.Where(node => node is { Snapshot.Error: null, Deployment: null })) is { } outdated)
             yield return $"The daemons of {outdated} are too old to remove what is deleted from the file, and to gate or undo a "
                 + "rolling restart. Upgrade them with Install-VmNode.";
@@ -60,6 +65,32 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
     }
 
     private static string? Names(IEnumerable<NodeState> nodes) => NodeNames.Of(nodes) is [_, ..] names ? names : null;
+
+    // A new host allows the worker from the start.
+    private bool MovesWorker =>
+        plan.NodesOf(AllowWorker).Concat(plan.NodesOf(ForbidWorker)).Any(node => !plan.NodesOf(Start).Contains(node))
+        || plan.NodesOf(Start).Any(node => file.RunsWorkerOn(node.Name))
+        || plan.NodesOf(RollOut).Any(node => node.Snapshot.Active is null && file.RunsWorkerOn(node.Name));
+
+    private IEnumerable<string> OfWorkerHost()
+    {
+        if (file.WorkerHost is not { } host)
+            yield break;
+        IEnumerable<string> hosts = file.Hosts is []
+            ? observed.Nodes.Select(node => node.Name)
+            : file.Hosts.Except(file.Untagged);
+        if (!hosts.Any(file.RunsWorkerOn))
+            yield return $"WorkerHost '{host}' is not one of the file's hosts: {NodeNames.Of(hosts)}.";
+        if (file.Release.Worker is null)
+            yield return $"{file.Name} has no worker for WorkerHost. Add Release.Worker, and deploy a new version.";
+        if (
+            Names(observed.Nodes.Where(node => node.Snapshot.Error is null && node.Deployment?.RunsWorker is null)) is
+            { } outdated
+        )
+            yield return $"The daemons of {outdated} are too old for WorkerHost. Upgrade them with Install-VmNode.";
+        if (MovesWorker && hosts.Except(observed.Nodes.Select(node => node.Name)).Any())
+            yield return $"The worker must stop on the other hosts before it starts on {host}. Deploy to all of them.";
+    }
 
     // 0.3.0 kept no deployment record.
     private IEnumerable<string> UnrecordedHosts() =>
@@ -90,7 +121,10 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
     private IEnumerable<string> NotInFile(NodeState node) =>
         settings
             .Foreign(node)
-            .Concat(node.Folders)
+            .Concat(
+                node.Folders.Where(folder => folder.IsGranted && !file.Folders.ContainsKey(folder.GuestPath ?? ""))
+                    .Select(folder => folder.HostPath)
+            )
             .Concat(IsForeign(node, "CertificatePath") && node.Gateway.CertificatePath is not null ? ["HTTPS"] : [])
             .Concat(IsForeign(node, "TrustedProxy") && node.Gateway.TrustedProxies is [_, ..] ? ["trusted proxies"] : []);
 

@@ -15,12 +15,15 @@ internal sealed record DeploymentPlan(
     IReadOnlyList<string> Warnings
 )
 {
-    /// <summary>The revision that the rollout requires of its nodes; null if the file has no settings to add or remove.</summary>
+    /// <summary>Whether the file has folders or a worker host, without which a node must not start the version.</summary>
+    public bool PreparesNodes { get; init; }
+
+    /// <summary>The revision that the rollout requires of its nodes; null if a node needs nothing but the release.</summary>
     public string? SettingsRevision =>
         Steps
             .Where(step => step.Action == DeploymentAction.Checkpoint)
             .SelectMany(step => step.Nodes)
-            .FirstOrDefault(node => node.Record is { Revision: not null, Settings.Count: > 0 })
+            .FirstOrDefault(node => node.Record.Revision is not null && (PreparesNodes || node.Record.Settings.Count > 0))
             ?.Record.Revision;
 
     public NodeState[] NodesOf(DeploymentAction action) =>
@@ -37,6 +40,13 @@ internal sealed record DeploymentStep(DeploymentAction Action, IReadOnlyList<Nod
 internal enum DeploymentAction
 {
     InstallDaemon,
+
+    /// <summary>Grants the file's folders. Older versions get them too, so a failure does not undo this.</summary>
+    GrantFolders,
+
+    /// <summary>Stops the worker on a host that is not the file's WorkerHost.</summary>
+    ForbidWorker,
+    AllowWorker,
 
     /// <summary>Records what the file is about to add, and saves what a failure restores. Repeated with the revision, it lets the
     /// version start with the new settings.</summary>
@@ -59,7 +69,7 @@ internal enum DeploymentAction
     /// <summary>Applies -Keep or -Retire.</summary>
     CleanUp,
 
-    /// <summary>Gives older versions the new secrets, because they take the clients if the active one crashes.</summary>
+    /// <summary>Gives older versions the new secrets and folders, because they take over after a crash.</summary>
     RestartStandbys,
 
     /// <summary>Stops the application on hosts that were deleted from the file.</summary>
@@ -83,6 +93,8 @@ internal sealed record NodeChanges(
     DeploymentRecord Record
 )
 {
+    public IReadOnlyList<FolderGrant> Grants { get; init; } = [];
+
     public bool Configures => Set.Count + Removed.Count > 0 || Gateway is not null;
 
     public override string ToString() => Node.Name;

@@ -13,6 +13,7 @@ internal sealed class DeploymentPlanner
     private readonly HostChanges _hosts;
     private readonly SettingChanges _settings;
     private readonly VersionChanges _versions;
+    private readonly FolderChanges _folders;
     private readonly List<DeploymentStep> _steps = [];
 
     private DeploymentPlanner(DesiredState file, ObservedState observed)
@@ -20,6 +21,7 @@ internal sealed class DeploymentPlanner
         (_file, _observed) = (file, observed);
         _reachable = [.. observed.Nodes.Where(node => node.Snapshot.Error is null)];
         (_hosts, _settings, _versions) = (new(file, observed.Nodes), new(file, _reachable), new(file, observed));
+        _folders = new(file);
     }
 
     public static DeploymentPlan Plan(DesiredState file, ObservedState observed) =>
@@ -66,15 +68,25 @@ internal sealed class DeploymentPlanner
                 _settings.ToRemove(node),
                 GatewaySection.ChangeOf(_file.Gateway, node),
                 record
-            )),
+            )
+            {
+                Grants = _folders.ToGrant(node),
+            }),
         ];
         NodeChanges[] starting = [.. all.Where(change => _versions.Starting.Contains(change.Node.Name))];
         NodeChanges[] running = [.. all.Where(change => _versions.Runs(change.Node.Snapshot))];
-        NodeChanges[] restarting = [.. running.Where(change => _settings.NeedsRestart(change.Node))];
+        NodeChanges[] restarting = [.. running.Where(change => NeedsRestart(change.Node))];
         NodeChanges[] upgrading = [.. all.Except(starting).Except(running)];
         bool rollsOut = _versions.RollsOut;
 
         Add(InstallDaemon, all.Where(change => change.Node.IsBare));
+        Add(GrantFolders, all.Where(change => change.Grants.Count > 0));
+        // The only host with the worker keeps it until a new host is about to start, which a failed rollout prevents.
+        bool movesWorkerLate =
+            starting.Any(change => _file.RunsWorkerOn(change.Node.Name))
+            && all.Except(starting).Count(change => change.Node.Deployment is { RunsWorker: true }) <= 1;
+        if (_file.WorkerHost is not null && !movesWorkerLate)
+            PlaceWorker(all, record);
         NodeChanges[] recorded = Begin(upgrading, always: rollsOut);
         Add(Configure, upgrading.Where(change => change.Configures));
         Add(Checkpoint, recorded.Where(change => change.Configures).Select(change => WithOldNames(change, _file.Nonce)));
@@ -95,6 +107,8 @@ internal sealed class DeploymentPlanner
         recorded = Begin(starting, always: true);
         Add(Configure, starting.Where(change => change.Configures));
         Add(Commit, recorded);
+        if (_file.WorkerHost is not null && movesWorkerLate)
+            PlaceWorker(all, record);
         foreach (NodeChanges node in starting)
             Add(Start, [node]);
 
@@ -103,7 +117,10 @@ internal sealed class DeploymentPlanner
         bool pruningWaits = _file.Options.Keep is not null && _reachable.Length < _observed.Nodes.Count;
         Add(CleanUp, _versions.CleansUp && !pruningWaits ? all : []);
         if (pruningWaits || _file.Options is { Keep: null, Retire: false })
-            Add(RestartStandbys, all.Where(change => _settings.HasStaleStandby(change.Node)));
+            Add(RestartStandbys, all.Where(change => HasStaleStandby(change.Node)));
+        // Until now, an older version with a job for one host could still be active.
+        if (_file.WorkerHost is null)
+            Add(AllowWorker, all.Where(change => change.Node.Deployment is { RunsWorker: false }));
         Add(
             Drain,
             _observed
@@ -125,10 +142,41 @@ internal sealed class DeploymentPlanner
         {
             Others = [.. _observed.Nodes.Select(node => node.Snapshot).Where(node => !_versions.TakesPart(node))],
         };
-        var plan = new DeploymentPlan(_steps, fleet, [], []);
+        var plan = new DeploymentPlan(_steps, fleet, [], [])
+        {
+            PreparesNodes = _file.WorkerHost is not null || _file.Folders.Count > 0,
+        };
         var checks = new DeploymentChecks(_file, _observed, plan, _settings);
-        return plan with { Problems = [.. checks.Problems()], Warnings = [.. checks.Warnings()] };
+        return plan with
+        {
+            Problems = [.. checks.Problems(), .. _folders.Problems(plan, _reachable)],
+            Warnings = [.. checks.Warnings(), .. _folders.Warnings(plan)],
+        };
     }
+
+    // The other hosts' workers stop first, so that two never run together.
+    private void PlaceWorker(NodeChanges[] all, DeploymentRecord record)
+    {
+        IEnumerable<NodeChanges> deleted = _observed
+            .Deleted.Where(_hosts.NeedsDrain)
+            .Select(node => new NodeChanges(node, [], [], null, record));
+        Add(
+            ForbidWorker,
+            all.Concat(deleted)
+                .Where(change => change.Node.Deployment is { RunsWorker: true } && !_file.RunsWorkerOn(change.Node.Name))
+        );
+        Add(
+            AllowWorker,
+            all.Where(change => change.Node.Deployment is { RunsWorker: false } && _file.RunsWorkerOn(change.Node.Name))
+        );
+    }
+
+    private bool NeedsRestart(NodeState node) =>
+        _settings.NeedsRestart(node) || _folders.IsPendingIn(node.Snapshot.Find(_file.Release.Version), node);
+
+    private bool HasStaleStandby(NodeState node) =>
+        _settings.HasStaleStandby(node)
+        || node.Snapshot.Versions.Any(known => _file.IsStandby(known) && _folders.IsPendingIn(known, node));
 
     // The new settings may be the fix for an unhealthy version.
     private static NodeSnapshot Recovered(NodeSnapshot node) =>

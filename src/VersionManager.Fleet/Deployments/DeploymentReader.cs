@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Health;
 using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Ssh;
 
@@ -15,13 +16,12 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
 
     public async Task<ObservedState> ReadAsync(FleetSnapshot fleet, FleetWork work)
     {
-        bool isGrowing = fleet.Nodes.Any(node => node.Active is null) && fleet.Nodes.Any(node => node.Active is not null);
         var snapshots = fleet.Nodes.ToDictionary(node => node.Name, StringComparer.OrdinalIgnoreCase);
         SurveyResult<NodeState> survey = await work.AskAsync(
                 nodes.Where(node => snapshots[node.Name] is { Error: null } or { LacksDaemon: true }),
                 (node, timeout) =>
                     snapshots[node.Name] is { Error: null } known
-                        ? ReadAsync(node, known, isGrowing, timeout)
+                        ? ReadAsync(node, known, timeout)
                         : ReadBareAsync(node, snapshots[node.Name], timeout)
             )
             .ConfigureAwait(false);
@@ -95,7 +95,7 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
             : new NodeState(snapshot);
     }
 
-    private async Task<NodeState> ReadAsync(VmNode node, NodeSnapshot snapshot, bool withFolders, CancellationToken cancellation)
+    private async Task<NodeState> ReadAsync(VmNode node, NodeSnapshot snapshot, CancellationToken cancellation)
     {
         NodeClient client = node.Client;
         IReadOnlyList<SettingInfo> settings = node.Capabilities.Contains(Capability.Settings)
@@ -107,9 +107,12 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
         IReadOnlyList<GatewaySettingsInfo> gateways = node.Capabilities.Contains(Capability.GatewaySettings)
             ? await client.GetGatewaySettingsAsync(cancellation).ConfigureAwait(false)
             : [];
-        IReadOnlyList<FolderInfo> folders =
-            withFolders && node.Capabilities.Contains(Capability.HostFolders)
-                ? await client.GetFoldersAsync(cancellation).ConfigureAwait(false)
+        IReadOnlyList<FolderInfo> folders = node.Capabilities.Contains(Capability.HostFolders)
+            ? await client.GetFoldersAsync(_application, cancellation).ConfigureAwait(false)
+            : [];
+        IReadOnlyList<AppHealthInfo> health =
+            file.ProtectsFilesInMemory && node.Capabilities.Contains(Capability.SharedState)
+                ? await client.GetAppHealthAsync(_application, false, cancellation).ConfigureAwait(false)
                 : [];
         return new NodeState(snapshot)
         {
@@ -123,12 +126,11 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
             Deployment = deployment,
             Settings = [.. settings.Where(setting => setting.Application == _application)],
             Gateway = GatewayChanges.Of(gateways.FirstOrDefault(gateway => gateway.Application == _application)),
-            Folders =
-            [
-                .. folders
-                    .Where(folder => folder.Application == _application && folder.IsGranted)
-                    .Select(folder => folder.HostPath),
-            ],
+            Folders = [.. folders.Where(folder => folder.Application == _application)],
+            CreatesFolders = node.Capabilities.Contains(Capability.SharedState),
+            HasFilesInMemory = health.Any(version =>
+                version.Version == snapshot.Active && version.Warning?.Contains(AppHealthInfo.FilesInMemory) == true
+            ),
         }.SeenBy(file);
     }
 
@@ -142,7 +144,7 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
             {
                 Versions = await NodeTraffic.ReadVersionsAsync(node, _application, work.Cancellation).ConfigureAwait(false),
             };
-            return await ReadAsync(node, snapshot, withFolders: false, work.Cancellation).ConfigureAwait(false);
+            return await ReadAsync(node, snapshot, work.Cancellation).ConfigureAwait(false);
         }
         catch (Exception error) when (error is NodeException or ProblemException)
         {

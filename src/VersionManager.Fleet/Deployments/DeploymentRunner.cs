@@ -39,7 +39,14 @@ internal sealed class DeploymentRunner(DesiredState file, IDeploymentActions act
                 _uncommitted.Clear();
             first ??= rollout;
         }
-        Verify(await actions.ObserveAsync().ConfigureAwait(false), first);
+        ObservedState observed = await actions.ObserveAsync().ConfigureAwait(false);
+        Verify(observed, first);
+        IEnumerable<string?> uncopied =
+            from node in steps.Where(step => step.Action == RollOut).SelectMany(step => step.Nodes)
+            join now in observed.Nodes on node.Node.Name equals now.Name
+            select new FolderChanges(file).FindUncopied(node.Node, now);
+        if (uncopied.OfType<string>().FirstOrDefault() is { } loss)
+            throw new NodeException(NodeErrorKind.RolloutFailed, file.Release.Application, loss);
         return first;
     }
 
@@ -96,7 +103,9 @@ internal sealed class DeploymentRunner(DesiredState file, IDeploymentActions act
         [
             .. DeploymentPlanner
                 .Plan(wanted, observed)
-                .Steps.Where(step => step.Action is Configure or Restart or Start or RollOut)
+                .Steps.Where(step =>
+                    step.Action is Configure or Restart or Start or RollOut or GrantFolders or ForbidWorker or AllowWorker
+                )
                 .Select(step => step with { Nodes = [.. step.Nodes.Where(node => Differs(step, node.Node))] })
                 .Where(step => step.Nodes.Count > 0),
         ];

@@ -28,13 +28,24 @@ internal static class DeploymentText
         action switch
         {
             InstallDaemon => [("Install the daemon on", "")],
+            GrantFolders =>
+            [
+                .. node.Grants.Select(grant =>
+                    ($"Mount the host's {grant.HostPath} at {grant.GuestPath} on", ", and create it if it is missing")
+                ),
+            ],
+            ForbidWorker => [("Run no worker on", "")],
+            AllowWorker => [("Run the worker on", "")],
             Configure => Changes(node).Select(text => ((string, string)?)text),
             RollOut or CleanUp => [null],
             Restart =>
             [
                 ($"Restart {file.Name} on", ", one node at a time while its clients wait. Restore the settings if a gate fails"),
             ],
-            RestartStandbys => [("Restart the older versions on", " with the new secrets")],
+            RestartStandbys =>
+            [
+                ("Restart the older versions on", node.Grants is [] ? " with the new secrets" : " with the new folders"),
+            ],
             Start => [($"Start {file.Name} on", "")],
             Drain when node.Node.Snapshot.Error is not null => [("Forget", ", which cannot be reached")],
             Drain => [($"Drain and stop {file.Release.Application} on", ", which the file no longer lists. Its data stays")],

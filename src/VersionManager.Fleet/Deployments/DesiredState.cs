@@ -23,17 +23,31 @@ internal sealed record DesiredState(ReleaseManifest Release, RolloutOptions Opti
 
     public SetGatewayRequest Gateway { get; init; } = new();
 
+    /// <summary>The host path of each shared folder, by its path in the guest.</summary>
+    public IReadOnlyDictionary<string, string> Folders { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The name of the only host that runs the worker; null for all.</summary>
+    public string? WorkerHost { get; init; }
+
+    /// <summary>Whether files that a version has written outside its folders prevent its replacement.</summary>
+    public bool ProtectsFilesInMemory { get; init; }
+
     /// <summary>The names of the file's hosts, including those that the command does not select.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
     /// <summary>Those that the file's own Rollout.Tag leaves out.</summary>
     public IReadOnlyList<string> Untagged { get; init; } = [];
 
+    /// <summary>Whether this shell lacks the release's files, so that a node fetches them from one that runs it.</summary>
+    public bool IsFromNodes { get; init; }
+
     public bool MayInstall { get; init; }
 
     public string Name => $"{Release.Application} {Release.Version}";
 
     public IEnumerable<string> Secrets => Settings.Where(entry => entry.Value?.IsSecret != false).Select(entry => entry.Key);
+
+    public bool RunsWorkerOn(string host) => WorkerHost?.Equals(host, StringComparison.OrdinalIgnoreCase) != false;
 
     /// <summary>Whether an older version runs, and misses no data if it is stopped and started.</summary>
     public bool IsStandby(AppVersionInfo known) =>

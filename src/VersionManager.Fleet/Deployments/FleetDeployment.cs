@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Releases;
@@ -30,8 +31,14 @@ internal sealed class FleetDeployment(
 
     public DeploymentReader Reader => field ??= new(file, nodes);
 
-    /// <summary>Whether the operator named the version. Otherwise a release that was rolled back is not deployed again.</summary>
+    /// <summary>Whether the operator named the version. Otherwise <see cref="ReleaseChoice"/> decides.</summary>
     public required bool HasVersion { get; init; }
+
+    /// <summary>The options for a release that comes from the nodes.</summary>
+    public required Func<ReleaseManifest, RolloutOptions> OptionsFor { get; init; }
+
+    /// <summary>Whether an open rollout of another release is rolled back first.</summary>
+    public bool ReplacesRollout { get; init; }
 
     public bool HasLock => _lock.IsHeld;
 
@@ -46,7 +53,12 @@ internal sealed class FleetDeployment(
     {
         UpgradePreflight preflight = Preflight(work);
         ObservedState observed = await ObserveAsync(preflight.InspectAsync(nodes), work).ConfigureAwait(false);
-        bool mayChange = observed.IsLocked || DeploymentPlanner.Plan(file, observed) is { Steps: [_, ..], Problems: [] };
+        if (await TryUseActiveReleaseAsync(observed, preflight, work).ConfigureAwait(false))
+            return await PrepareAsync(locking, work).ConfigureAwait(false);
+        bool mayChange =
+            observed.IsLocked
+            || FindAbandoned(observed) is not null
+            || DeploymentPlanner.Plan(file, observed) is { Steps: [_, ..], Problems: [] };
         if (locking is not null && !HasLock && mayChange && preflight.Problems is [])
         {
             await LockAsync(observed, locking, work).ConfigureAwait(false);
@@ -63,12 +75,18 @@ internal sealed class FleetDeployment(
                 .ConfigureAwait(false);
             return await PrepareAsync(locking, work).ConfigureAwait(false);
         }
-        if (!HasVersion && observed.RolledBackFrom(file.Release.Version) is { } holder)
-        {
-            await UseActiveReleaseAsync(holder, work).ConfigureAwait(false);
+        // The deployment that this run has waited for may have changed the version.
+        if (await TryUseActiveReleaseAsync(observed, preflight, work).ConfigureAwait(false))
             return await PrepareAsync(locking, work).ConfigureAwait(false);
-        }
-        return await CheckAsync(preflight, observed, work).ConfigureAwait(false);
+        if (!HasVersion && release.Source is null && !ReleaseChoice.IsUsable(LocalOf(preflight), observed))
+            throw new ReleaseException(
+                ReleaseErrorKind.InvalidDeploymentFile,
+                file.File,
+                $"{file.File}: Give the version to deploy with -Version. No node that responds serves {file.Release.Application}."
+            );
+        if (FindAbandoned(observed) is not { } abandoned)
+            return await CheckAsync(preflight, observed, work).ConfigureAwait(false);
+        return await CheckAsync(preflight, observed.AfterRollback(), work).ConfigureAwait(false) with { Abandoned = abandoned };
     }
 
     /// <summary>Takes the lock on the nodes whose daemons respond, in the same order for every operator.</summary>
@@ -79,28 +97,12 @@ internal sealed class FleetDeployment(
         IEnumerable<string> unselected = file.Release.MigratesOnce()
             ? file.Hosts.Except(file.Untagged).Except(nodes.Select(node => node.Name))
             : [];
-        VmNode[] able =
-        [
-            .. ReferencesOf(observed.Nodes.Where(node => node.Snapshot.Status is not null))
-                .Select(node => NodeRegistry.Shared.Find(node.Name) ?? node.Node)
-                .Concat(unselected.Select(NodeRegistry.Shared.Find).Where(node => node is { IsConnected: true }))
-                .OfType<VmNode>()
-                .Where(node => node.IPAddress is not null && node.Capabilities.Contains(Capability.Rollouts))
-                .DistinctBy(node => node.IPAddress)
-                .OrderBy(node => node.IPAddress, StringComparer.Ordinal),
-        ];
-        if (able is [])
+        IEnumerable<VmNode?> responding = ReferencesOf(observed.Nodes.Where(node => node.Snapshot.Status is not null))
+            .Select(node => NodeRegistry.Shared.Find(node.Name) ?? node.Node)
+            .Concat(unselected.Select(NodeRegistry.Shared.Find).Where(node => node is { IsConnected: true }));
+        if (RolloutNode.FleetToLock(application, responding, author) is not { } able)
             return Task.CompletedTask;
-        var fleet = new RolloutFleet(
-            application,
-            [.. able.Select(node => new RolloutNode(application, new(node.Name, node.IPAddress!, default), new(node)))],
-            able.All(node => node.Coordinator.Count > 0),
-            author,
-            TimeProvider.System
-        )
-        {
-            DeploymentToken = file.Nonce,
-        };
+        RolloutFleet fleet = able with { DeploymentToken = file.Nonce };
         _lock.HasOutsiders = unselected.Any();
         return _lock.AcquireAsync(fleet, options.Force, options.Timeout, work.Output, work.Cancellation);
     }
@@ -115,6 +117,8 @@ internal sealed class FleetDeployment(
     {
         if (!HasLock && prepared.Observed.Nodes.Any(node => node.Snapshot.Status is not null))
             prepared = await PrepareAsync(locking, work).ConfigureAwait(false);
+        if (prepared.Abandoned is not null)
+            prepared = await AbandonedRollout.ReplaceAsync(this, locking, work).ConfigureAwait(false);
         if (install is not null && ReferencesOf(prepared.Plan.NodesOf(DeploymentAction.InstallDaemon)) is [_, ..] bare)
         {
             await install.InstallAsync(bare, work).ConfigureAwait(false);
@@ -139,6 +143,8 @@ internal sealed class FleetDeployment(
     public NodeReference[] ReferencesOf(IEnumerable<NodeState> some) =>
         [.. nodes.IntersectBy(some.Select(node => node.Name), node => node.Name)];
 
+    public Task<ObservedState> ObserveAsync(FleetWork work) => ObserveAsync(Preflight(work).ReadAsync(nodes), work);
+
     private async Task<ObservedState> ObserveAsync(Task<FleetSnapshot> fleet, FleetWork work) =>
         await Reader.ReadAsync(await fleet.ConfigureAwait(false), work).ConfigureAwait(false);
 
@@ -149,7 +155,7 @@ internal sealed class FleetDeployment(
         preflight.Problems.AddRange(plan.Problems);
         preflight.SettingsRevision = plan.SettingsRevision;
         if (release.Source is not null && upgrading.Length > 0)
-            preflight.Problems.Add($"Not all nodes run {file.Name}, and the folder has another release. Use -Version.");
+            preflight.Problems.Add($"Not all nodes run {file.Name}, and the folder lacks that release. Use -Version.");
         else if (upgrading.Length > 0 && observed.RolledBackFrom(file.Release.Version) is not null)
             work.Output.WriteHost($"{file.Name} was rolled back, and this deploys it again.");
         else if (upgrading.Length > 0 && !HasVersion)
@@ -164,17 +170,40 @@ internal sealed class FleetDeployment(
         return new(observed, plan, null);
     }
 
-    private async Task UseActiveReleaseAsync(NodeState holder, FleetWork work)
+    private RolloutRecord? FindAbandoned(ObservedState observed) =>
+        ReplacesRollout ? AbandonedRollout.Find(observed, file.Release.Version) : null;
+
+    private LocalRelease? LocalOf(UpgradePreflight preflight) =>
+        release is { Source: null, IsPlaceholder: false }
+            ? new(release.Manifest.Version, UnfinishedMarker.IsIn(release.Path), preflight.IsIntact)
+            : null;
+
+    private async Task<bool> TryUseActiveReleaseAsync(ObservedState observed, UpgradePreflight preflight, FleetWork work)
     {
+        LocalRelease? local = LocalOf(preflight);
+        if (
+            HasVersion
+            || ReleaseChoice.FindSource(local, observed, file.ReplacedSecrets.Count > 0) is not { } holder
+            || (release.Source is not null && holder.Snapshot.Active == file.Release.Version)
+        )
+            return false;
         (string application, Version active) = (file.Release.Application, holder.Snapshot.Active!);
         VmNode node = await ReferencesOf([holder])[0].ConnectAsync(work.Cancellation).ConfigureAwait(false);
         byte[] bytes = await node.Client.GetManifestAsync(application, active, work.Cancellation).ConfigureAwait(false);
         ReleaseManifest manifest = ReleaseManifestReader.Read(bytes);
         if ((manifest.Application, manifest.Version) != (application, active))
             throw NodeErrorKind.PreflightFailed.At(node.Name, $"it returned another release for {application} {active}.");
-        work.Output.WriteWarning($"{file.Name} was rolled back, so the file applies to {active}. -Version deploys the folder.");
+        if (local is not null && observed.RolledBackFrom(local.Version) is not null)
+            work.Output.WriteWarning(
+                $"{file.Name} was rolled back, so the file applies to {active}. -Version deploys the folder."
+            );
+        else if (local is { IsUnfinished: false } && local.Version > active)
+            work.Output.WriteWarning($"The secrets are for {active}, which the nodes run. -Version deploys {file.Name}.");
+        else
+            work.Output.WriteHost($"Without -Version, the file applies to the nodes' release, {application} {active}.");
         release = new ReleaseFolder(release.Path, manifest, bytes, Signature: null) { Source = holder.Snapshot.Address };
-        file = file with { Release = manifest };
+        file = file with { Release = manifest, Options = OptionsFor(manifest), IsFromNodes = true };
+        return true;
     }
 
     // Its gates may yet restore the node's settings.

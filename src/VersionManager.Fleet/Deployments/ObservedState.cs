@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
+using VersionManager.Fleet.Rollbacks;
 using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Fleet.Deployments;
@@ -43,6 +44,24 @@ internal sealed record ObservedState(IReadOnlyList<NodeState> Nodes, RolloutReco
             .Where(node => node is { First.Deployment.Replaced: not null, Second.Deployment: not null })
             .Any(node => node.First.Revision != (written.Contains(node.First.Name) ? revision : node.Second.Revision));
 
+    /// <summary>The nodes as they will be once the open rollout is rolled back.</summary>
+    public ObservedState AfterRollback()
+    {
+        RolloutRecord open = Latest!;
+        return this with
+        {
+            Latest = open with { State = RolloutState.RolledBack },
+            Nodes = [.. Nodes.Select(node => node with { Snapshot = Without(node.Snapshot) })],
+        };
+
+        NodeSnapshot Without(NodeSnapshot node) =>
+            node with
+            {
+                Versions = [.. node.Versions.Where(known => known.Version != open.Version)],
+                Active = RollbackTargets.Baseline(node.Versions, node.Active, open.Version),
+            };
+    }
+
     public FleetSnapshot FleetOf(IEnumerable<NodeSnapshot> nodes) => new([.. nodes]) { Latest = Latest };
 }
 
@@ -64,8 +83,14 @@ internal sealed record NodeState(NodeSnapshot Snapshot)
 
     public SetGatewayRequest Gateway { get; init; } = GatewayChanges.Of(null);
 
-    /// <summary>The granted host paths. They are read only if a node is being added.</summary>
-    public IReadOnlyList<string> Folders { get; init; } = [];
+    /// <summary>The application's state folders and grants.</summary>
+    public IReadOnlyList<FolderInfo> Folders { get; init; } = [];
+
+    /// <summary>Whether its daemon creates the folders of a deployment file.</summary>
+    public bool CreatesFolders { get; init; }
+
+    /// <summary>Whether the active version has files that would be lost with its guest. Only read if the file asks.</summary>
+    public bool HasFilesInMemory { get; init; }
 
     public DeploymentRecord? Record => Deployment?.Record;
 
@@ -77,7 +102,8 @@ internal sealed record NodeState(NodeSnapshot Snapshot)
         new(snapshot with { Address = $"0.0.{position / 256}.{position % 256}", Error = null, SupportsPruning = true })
         {
             IsBare = true,
-            Deployment = new(null, HasCheckpoint: false, new Dictionary<string, string>()) { Replaced = [] },
+            CreatesFolders = true,
+            Deployment = new(null, HasCheckpoint: false, new Dictionary<string, string>()) { Replaced = [], RunsWorker = true },
         };
 
     /// <summary>Without a record that another file wrote, so that nothing of that file is removed.</summary>

@@ -61,6 +61,7 @@ internal sealed class ProcessActions(FleetDeployment deployment, IReadOnlyList<G
             .ConfigureAwait(false);
         if (
             running?.PendingSettings?.Intersect(changes.Record.Settings.Concat(changes.Node.Record?.Settings ?? [])).Any() != true
+            && !LacksFolder(running)
         )
             return false;
         var request = new HandoverRequest(HandoverKind.Restart, _key.Version)
@@ -97,7 +98,10 @@ internal sealed class ProcessActions(FleetDeployment deployment, IReadOnlyList<G
             .ConfigureAwait(false);
         foreach (AppVersionInfo standby in versions.Where(deployment.File.IsStandby))
         {
-            if (standby.IsDefault || standby.PendingSettings?.Intersect(deployment.File.Secrets).Any() != true)
+            if (
+                standby.IsDefault
+                || (standby.PendingSettings?.Intersect(deployment.File.Secrets).Any() != true && !LacksFolder(standby))
+            )
                 continue;
             try
             {
@@ -132,6 +136,9 @@ internal sealed class ProcessActions(FleetDeployment deployment, IReadOnlyList<G
             await StopAsync(node, version.Version).ConfigureAwait(false);
         work.Output.WriteHost($"{node.Name}: {_key.Application} is stopped. Its data, releases and settings stay.");
     }
+
+    private bool LacksFolder(AppVersionInfo? version) =>
+        version?.PendingFolders?.Any(deployment.File.Folders.ContainsKey) == true;
 
     private async Task SendAsync(VmNode node)
     {

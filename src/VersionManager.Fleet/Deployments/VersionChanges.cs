@@ -36,6 +36,11 @@ internal sealed class VersionChanges(DesiredState file, ObservedState observed)
             && !observed.Latest.IsFinished()
         );
 
+    // The members of a rollout fetch only from each other. A version that most nodes serve has passed its gates there.
+    private bool CatchesUpWithoutGates =>
+        file.IsFromNodes
+        && 2 * _reachable.Count(node => node.Active == _version) > _reachable.Count(node => node.Active is not null);
+
     private FleetSnapshot Members => observed.FleetOf(observed.Nodes.Select(node => node.Snapshot).Where(TakesPart));
 
     // Nodes that lag behind get a rollout of their own, unless its rollback would spread to the others.
@@ -66,7 +71,8 @@ internal sealed class VersionChanges(DesiredState file, ObservedState observed)
             || (node.HasOtherRelease && node.Find(_version) is { HasServed: true, State: not AppVersionState.Withdrawn })
         )
             return false;
-        if ((Open is { } open && IsMember(open, node)) || (node.Active is not null && node.Active != _version) || Serves(node))
+        bool needsRollout = node.Active is not null && node.Active != _version && !CatchesUpWithoutGates;
+        if ((Open is { } open && IsMember(open, node)) || needsRollout || Serves(node))
             return false;
         // A new host has no clients yet, so the gates would pause a rollout there.
         return Open is not null

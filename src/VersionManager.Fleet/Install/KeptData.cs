@@ -2,7 +2,8 @@ using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.Install;
 
-/// <summary>The data that outlasts a node's removal: the operator's folders, and the data that has taken their place.</summary>
+/// <summary>The data that outlasts a node's removal: the operator's folders, the data that has taken their place, and
+/// shared folders.</summary>
 internal static class KeptData
 {
     /// <summary>Shell commands that move such data out of the daemon's folder, and print a line for each kept folder.</summary>
@@ -14,19 +15,31 @@ internal static class KeptData
             s={{ShellText.Quote(stateFolder)}} active={{ShellText.Quote(
                 string.Concat(active.Select(app => $" {app.Key}/{app.Value} "))
             )}}
+            if mountpoint -q "$s"; then kept=$s/kept; else kept=$s-kept; fi
             for f in "$s"/guests/*/*/state/*; do
+                case $(readlink -m "$f") in "$(readlink -m "$s")"/shared/*) continue ;; esac
                 if [ {{(keepsAll ? "-d" : "-L")}} "$f" ]; then printf '%s\t%s\n' "$f" "$(readlink -m "$f")"; continue; fi
                 v=${f#"$s"/guests/}; v=${v%/state/*}
                 [ -d "$f" ] || continue
-                find "$s/guests/${v%/*}" -mindepth 3 -maxdepth 3 -path '*/state/*' -lname '/*' | grep -q . ||
+                find "$s/guests/${v%/*}" -mindepth 3 -maxdepth 3 -path '*/state/*' -lname '/*' \
+                    ! -lname "$(readlink -m "$s")/shared/*" ! -lname '*/vmproxy-state/*/shared/*' | grep -q . ||
                     sed -n '/"origins"/,$p' "$s/state/handovers.json" 2>/dev/null |
                     grep -qF "\"application\": \"${v%/*}\"" || continue
                 case $active in *" $v "*) ;; *" ${v%/*}/"*) continue ;; esac
-                if mountpoint -q "$s"; then k=$s/kept; else k=$s-kept; fi
-                install -d -m 700 "$k"
-                k=$(mktemp -d "$k/${v%/*}-${v#*/}.XXXX")
+                install -d -m 700 "$kept"
+                k=$(mktemp -d "$kept/${v%/*}-${v#*/}.XXXX")
                 mv -T "$f" "$k"
                 printf '%s\t%s\n' "$f" "$k"
+            done
+            for f in "$s"/shared/*; do
+                [ -d "$f" ] || continue
+                k=$f
+                if {{(keepsAll ? "false" : "true")}}; then
+                    install -d -m 700 "$kept"
+                    k=$(mktemp -d "$kept/${f##*/}-shared.XXXX")
+                    mv -T "$f" "$k"
+                fi
+                printf 'shared\t%s\t%s\n' "${f##*/}" "$k"
             done
             """;
 
@@ -36,6 +49,8 @@ internal static class KeptData
     /// <param name="hasUnit">Whether an imported unit stays blocked.</param>
     public static string? Describe(string line, IReadOnlyDictionary<string, Version> active, bool hasUnit)
     {
+        if (line.Split('\t') is ["shared", var owner, var folder])
+            return $"the shared files of {owner} are kept in {folder}.";
         if (line.Split('\t') is not [var link, var path] || link.Split('/') is not [.., var application, var version, _, _])
             return null;
         string kept = $"the data of {application} {version} is kept in {path}.";

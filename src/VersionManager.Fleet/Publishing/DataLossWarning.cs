@@ -42,7 +42,7 @@ internal sealed class DataLossWarning(FleetWork work)
         {
             _ when release.State.Count == 0 || release.NeedsCutover() => null,
             { Hooks.Migrate: null } => "It has state but no migrate hook, so the older version's data is not copied. "
-                + "Add one with New-AppRelease -MigrateHook.",
+                + "Add one with New-AppRelease -MigrateHook, or share files such as uploads with -SharedState.",
             { Strategy: ReleaseStrategy.Single } => "It has state, but the single strategy sends each write to one version. "
                 + "Updates and deletions that the migrate hook skips are lost.",
             { Gateway: null } => "It has state but no gateway, so open connections keep writing to the older version alone. "

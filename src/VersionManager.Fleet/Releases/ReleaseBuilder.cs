@@ -37,6 +37,7 @@ internal sealed class ReleaseBuilder(string folder)
         string target = TargetIn(folder, Overwrite);
         // Hashing can take minutes, so everything that can be refused is checked first.
         manifest = FolderScan.AddTo(manifest, FolderScan.Entries(folder, Exclude), cancellation);
+        manifest = WithMountPoints(manifest);
         // Before the format's rules, which would only say that such a program is missing.
         Report([.. CommandChecks.Find(manifest)], ReleaseErrorKind.InvalidRelease, target);
         manifest = Validate(manifest, target);
@@ -67,6 +68,19 @@ internal sealed class ReleaseBuilder(string folder)
                 target,
                 $"'{target}' exists. Replace it with -Force, or choose another folder: a published release should not change."
             );
+    }
+
+    // A checkout lacks the folder for uploads, because Git stores no empty folders.
+    private static ReleaseManifest WithMountPoints(ReleaseManifest manifest)
+    {
+        string[] missing =
+        [
+            .. (manifest.Shared ?? []).Where(path => !manifest.CanMount(path)).Select(path => manifest.PathInTree(path)!),
+        ];
+        return manifest with
+        {
+            EmptyFolders = [.. manifest.EmptyFolders.Except(missing.SelectMany(TreeIndex.ParentsOf)), .. missing],
+        };
     }
 
     private void CheckContent(ReleaseManifest manifest, CancellationToken cancellation)

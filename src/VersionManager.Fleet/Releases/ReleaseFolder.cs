@@ -11,10 +11,27 @@ namespace VersionManager.Fleet.Releases;
 internal sealed record ReleaseFolder(string Path, ReleaseManifest Manifest, byte[] ManifestBytes, byte[]? Signature)
 {
     /// <summary>Files in the folder that are not part of the tree.</summary>
-    public static IReadOnlyCollection<string> NotInTree { get; } = [WellKnown.ManifestName, ReleaseSignature.FileName];
+    public static IReadOnlyCollection<string> NotInTree { get; } =
+    [WellKnown.ManifestName, ReleaseSignature.FileName, UnfinishedMarker.FileName];
 
     /// <summary>The address of a node that has the files, if the folder does not; otherwise null.</summary>
     public string? Source { get; init; }
+
+    /// <summary>Whether it only names the application, until the nodes have told which release they run.</summary>
+    public bool IsPlaceholder => ManifestBytes is [];
+
+    public static ReleaseFolder Placeholder(string path, string application) =>
+        new(
+            path,
+            new()
+            {
+                Application = application,
+                Version = new(0, 0),
+                Start = [],
+            },
+            [],
+            Signature: null
+        );
 
     /// <summary>Reads a release.</summary>
     /// <param name="path">The folder, or its <c>release.json</c>.</param>

@@ -114,6 +114,10 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             capabilities.Require(Capability.GatewayProtocol, "'gateway.protocol' in release.json");
         if (release.Manifest.Gateway?.Assets is not null)
             capabilities.Require(Capability.GatewayAssets, "'gateway.assets' in release.json (-Asset)");
+        if (release.Manifest.Gateway?.AssetHeaders is not null)
+            capabilities.Require(Capability.AssetHeaders, "'gateway.assetHeaders' in release.json (-AssetHeader)");
+        if (release.Manifest.Shared is not null)
+            capabilities.Require(Capability.SharedState, "state folders that versions share (-SharedState)");
         if (release.Manifest.Hooks.Repair is not null)
             capabilities.Require(Capability.WriteJournal, "'hooks.repair' in release.json");
         if (release.Manifest.Hooks.Follow is not null)

@@ -183,6 +183,10 @@ Describe 'A deployment file' -Tag Unit {
         @{ File = @{ Release = "Gateway = @{ listen = 'tcp/80'; upstrem = 1 }" }; Message = 'Did you mean ?upstream' }
         @{ File = @{ Release = "Image = './image.tar'; Root = 'root.tar'" }; Message = 'line 4: Release.Root cannot' }
         @{ File = @{ Release = "Architecture = 'arm64'" }; Message = 'needs Image' }
+        @{ File = @{ More = "Folders = @{ uploads = '/srv/uploads' }" }; Message = 'line 6: Folders*PATH IN THE GUEST' }
+        @{ File = @{ More = "WorkerHost = 'df9'" }; Message = "'df9' is not one of the file's hosts" }
+        @{ File = @{ Release = "AssetHeader = @{ Vary = 'Origin' }" }; Message = 'needs -Asset' }
+        @{ File = @{ Release = "WorkerHost = 'df1'" }; Message = 'belongs at the top level' }
         @{ File = @{ More = '}; @{' }; Message = 'one table' }
         @{ File = @{ More = "Secrets = @{ TOKEN = 'x' }" }; Message = 'only names' }
         @{ File = @{ More = "Secrets = 'TOKEN'" }; Message = 'TOKEN on df1, df2*VM_SECRET_TOKEN' }
@@ -196,9 +200,19 @@ Describe 'A deployment file' -Tag Unit {
         Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
     }
 
-    It 'needs a version, or a release without private files' {
+    It "uses the nodes' release without -Version, also after a refused run" {
         Set-File
-        "$((Invoke-Deployment @{}).Errors)" | Should -BeLike '*Give the version*'
+        $null = New-AppRelease $folder web 1.0 run
+        Set-FakeAnswer $nodes 'GET /v1/releases/web/1.0' (Get-Content -LiteralPath "$folder/release.json" -Raw)
+        "$((Invoke-Deployment @{ Version = '2.0'; Canary = 'unknown' }).Errors)" | Should -BeLike 'Nothing was changed*'
+
+        $result = Invoke-Deployment @{}
+
+        "$($result.Errors)$($result.Output.Version)" | Should -Be '1.0'
+    }
+
+    It 'needs a release without private files' {
+        Set-File
         $null = New-AppRelease $folder web 2.0 run
         "$((Invoke-Deployment @{}).Errors)" | Should -BeLike '*must not reach the nodes*'
     }

@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
+using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Deployments;
 using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Tests.Rollouts;
@@ -43,6 +44,34 @@ public sealed class DeploymentPlannerTests
             },
         ["https by hand"] = m => m["n1"].Set(new("/a.pem", "/a.pem", 443)),
         ["delete gateway"] = m => m.File = m.File with { Gateway = new() },
+        ["folder"] = m => m.File = m.File with { Folders = new Dictionary<string, string> { ["/up"] = "/srv/up" } },
+        ["inner folder"] = m => m.File = m.File with { Folders = new Dictionary<string, string> { ["/up/a"] = "/srv/a" } },
+        ["n3 worker host"] = m => m.File = m.File with { WorkerHost = "n3" },
+        ["select n3"] = m => m.Selected = ["n3"],
+        ["n3 serves"] = m =>
+        {
+            (m.File, m["n3"].IsInstalled) = (m.File with { Hosts = ["n1", "n2", "n3"] }, true);
+            m["n3"].Start(Fleets.New);
+        },
+        ["swapped folder"] = m => m.File = m.File with { Folders = new Dictionary<string, string> { ["/srv/up"] = "/up" } },
+        ["folder in tree"] = m => m.File = m.File with { Folders = new Dictionary<string, string> { ["/app/up"] = "/srv/up" } },
+        ["n1 granted"] = m => m["n1"].Grant(new(FolderKind.Shared, "/srv/old", "/up")),
+        ["n2 uploads"] = m =>
+        {
+            m["n2"].Share(["/up"]);
+            m["n2"].Files["photo"] = "/shared/up";
+        },
+        ["shared"] = m => m.File = m.File with { Release = m.File.Release with { Shared = ["/up"] } },
+        ["accept loss"] = m => m.File = m.File with { Options = m.File.Options with { AcceptDataLoss = true } },
+        ["worker"] = m => m.File = m.File with { Release = m.File.Release with { Worker = ["cron"] } },
+        ["worker host"] = m => m.File = m.File with { WorkerHost = "N2" },
+        ["n2 idle"] = m => m["n2"].RunsWorker = false,
+        ["n2 behind"] = m =>
+        {
+            m["n2"].Running.Clear();
+            m["n2"].Start(Fleets.Old);
+            m.File = m.File with { IsFromNodes = true };
+        },
         ["port only"] = m => m.File = m.File with { Gateway = new(HttpsPort: 8443) },
     };
 
@@ -64,6 +93,12 @@ public sealed class DeploymentPlannerTests
     [InlineData("n1 standby", @"^Roll out\.$")]
     [InlineData("n1 standby, n2 down", "^Record the")]
     [InlineData("rename n2", "^Record the")]
+    [InlineData("folder", @"^Mount the host's /srv/up at /up on n1, n2, .* Restart web 2\.0 on n1, n2")]
+    [InlineData("worker, worker host, n2 idle", @"^Run no worker on n1\. Run the worker on n2\.$")]
+    [InlineData("n2 idle, version", @"^Roll out\. Run the worker on n2\.$")]
+    [InlineData("n2 behind", @"^Roll out\.")]
+    [InlineData("n2 behind, n3 serves", @"Start web 2\.0 on n2\.")]
+    [InlineData("worker, n2 idle, add n3, n3 worker host, version", @"Roll out\. .*Run no worker on n1\. Start web 3\.0 on n3")]
     public async Task Plan_AfterAnEdit_HasItsStepsAndNoSecret(string edits, string pattern)
     {
         string text = (await EditedAsync(edits)).Text();
@@ -92,6 +127,15 @@ public sealed class DeploymentPlannerTests
     [InlineData("add n3, no install", "not installed on n3")]
     [InlineData("delete n2, cluster", "quorum")]
     [InlineData("port only", "need Gateway.CertificatePath")]
+    [InlineData("folder, n1 granted", "n1: /up is in /srv/old, and the file names /srv/up")]
+    [InlineData("folder, n2 uploads", "n2: /up is in /shared/up")]
+    [InlineData("folder in tree", "no folder /app/up")]
+    [InlineData("shared, swapped folder", "the wrong way round")]
+    [InlineData("inner folder, n2 uploads", "/up/a would hide what /shared/up has")]
+    [InlineData("worker, add n3, n3 worker host, select n3", "must stop on the other hosts")]
+    [InlineData("n2 uploads, version", "n2: web 3.0 would not have the files in /up")]
+    [InlineData("worker host", "has no worker")]
+    [InlineData("worker, worker host, delete n2", "not one of the file's hosts")]
     public async Task Plan_ThatCannotWork_HasAProblem(string edits, string text) =>
         Assert.Contains(text, Assert.Single((await EditedAsync(edits)).Plan().Problems), StringComparison.Ordinal);
 
@@ -105,9 +149,75 @@ public sealed class DeploymentPlannerTests
     [InlineData("n2 down", "cannot be applied to n2")]
     [InlineData("delete n2, n2 down", "cannot be stopped")]
     [InlineData("setting, approval", "no approval")]
+    [InlineData("shared, version", "Each host has its own /up")]
+    [InlineData("folder, n2 uploads, accept loss", "cp -an /shared/up/. /srv/up")]
+    [InlineData("n2 uploads, delete n2", "The files in /up stay on n2, in /shared/up")]
     [InlineData("release pooler, pooler", "POOLER_PORT changes on n1, n2.")]
     public async Task Plan_ThatLeavesADifference_Warns(string edits, string text) =>
         Assert.Contains(text, Assert.Single((await EditedAsync(edits)).Plan().Warnings), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("n2 uploads, version, shared")]
+    [InlineData("n2 uploads, version, accept loss")]
+    [InlineData("n2 behind, n3 serves")]
+    public async Task Plan_ThatKeepsTheFilesOrMayLoseThem_HasNoProblem(string edits) =>
+        Assert.Empty((await EditedAsync(edits)).Plan().Problems);
+
+    [Theory]
+    [InlineData("setting", 1)]
+    [InlineData("setting, accept loss", 0)]
+    [InlineData("by hand", 0)]
+    public async Task Plan_ThatReplacesAGuestWithFilesInMemory_HasAProblem(string edits, int problems)
+    {
+        ModelDeployment model = await EditedAsync(edits);
+        ObservedState observed = model.Observe();
+
+        observed = observed with { Nodes = [.. observed.Nodes.Select(node => node with { HasFilesInMemory = true })] };
+
+        Assert.Equal(problems, DeploymentPlanner.Plan(model.File, observed).Problems.Count);
+    }
+
+    [Fact]
+    public async Task Plan_ThatReplacesARolloutWithFilesOfItsOwn_HasAProblem()
+    {
+        ModelDeployment model = await EditedAsync("version");
+        model.File = model.File with { Release = model.File.Release with { Strategy = ReleaseStrategy.Single } };
+        var own = new FolderInfo("web", FolderKind.State, "/own", false, new(2, 5)) { HasFiles = true, IsActive = true };
+        ObservedState observed = model.Observe();
+
+        observed = observed with { Nodes = [observed.Nodes[0] with { Folders = [own] }, observed.Nodes[1]] };
+
+        Assert.StartsWith(
+            "n1: the rollback of 2.5",
+            Assert.Single(DeploymentPlanner.Plan(model.File, observed).Problems),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(9, false)]
+    public async Task State_ThatAMigrateHookHasLeftEmpty_IsReported(long copied, bool isReported)
+    {
+        ModelDeployment model = await EditedAsync("version");
+        model.File = model.File with { Release = model.File.Release with { Strategy = ReleaseStrategy.Single } };
+        NodeState node = model.Observe().Nodes[0];
+        var old = new FolderInfo("web", FolderKind.State, "/old", false, Fleets.New) { GuestPath = "/up", Bytes = 9 };
+        FolderInfo next = old with { Version = new(3, 0), HostPath = "/new", Bytes = copied };
+
+        string? loss = new FolderChanges(model.File).FindUncopied(
+            node with
+            {
+                Folders = [old],
+            },
+            node with
+            {
+                Folders = [old, next],
+            }
+        );
+
+        Assert.Equal(isReported, loss?.Contains("from /old to /new") == true);
+    }
 
     [Fact]
     public async Task Plan_ThatMovesOrRemovesAPooler_Warns()

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Deployments;
 using VersionManager.Fleet.Rollouts;
@@ -56,6 +57,17 @@ internal sealed class ModelDeployment : IDeploymentActions
             string.Join("; ", steps.Select(step => $"{step.Action} {NodeNames.Of(step.Nodes)}"));
     }
 
+    /// <summary>Rolls the open rollout back, as -ReplaceRollout and Undo-AppUpgrade do.</summary>
+    public void Abort()
+    {
+        foreach (ModelHost host in Hosts.Where(host => Latest!.Members.Any(member => member.Name == host.Name)))
+        {
+            host.Running.Remove(Latest!.Version);
+            host.Restore();
+        }
+        Latest = Latest! with { State = RolloutState.RolledBack };
+    }
+
     public Task<ObservedState> ObserveAsync() => Task.FromResult(Observe());
 
     public Task RequireLockAsync() =>
@@ -104,6 +116,18 @@ internal sealed class ModelDeployment : IDeploymentActions
                 foreach (string name in node.Removed.Concat(node.Set.Keys))
                     Change(() => host.Set(name, node.Set.GetValueOrDefault(name)));
                 break;
+            case GrantFolders:
+                foreach (FolderGrant grant in node.Grants)
+                    host.Grant(grant);
+                break;
+            case ForbidWorker or AllowWorker:
+                host.RunsWorker = step.Action == AllowWorker;
+                if (host.RunsWorker && File.WorkerHost is not null)
+                    Assert.DoesNotContain(
+                        Hosts,
+                        other => other != host && other is { RunsWorker: true, Active: not null, IsDown: false }
+                    );
+                break;
             case Restart when host.Name == Failing:
                 throw NodeErrorKind.HandoverFailed.At(host.Name, "a gate failed.");
             case Restart or Start:
@@ -133,6 +157,7 @@ internal sealed class ModelDeployment : IDeploymentActions
     // A process that lacks one of the file's settings would fail its requests.
     private void Serve(ModelHost host)
     {
+        host.Share(File.Release.Shared ?? []);
         host.Start(Version);
         Assert.Empty(File.Settings.Keys.Except(host.Running[Version].Keys));
     }

@@ -27,6 +27,19 @@ internal sealed class ModelHost(int number)
     /// <summary>The settings with which each running version was started. The highest version is active.</summary>
     public Dictionary<Version, ImmutableDictionary<string, SetSettingRequest>> Running { get; } = [];
 
+    public bool RunsWorker { get; set; } = true;
+
+    /// <summary>The shared folders by their guest paths.</summary>
+    public Dictionary<string, FolderInfo> Folders { get; } = [];
+
+    /// <summary>The host path behind each guest path of each running version.</summary>
+    public Dictionary<Version, Dictionary<string, string>> Mounts { get; } = [];
+
+    /// <summary>The host path of each file's folder.</summary>
+    public Dictionary<string, string> Files { get; } = [];
+
+    public IReadOnlyList<string> ActiveShares { get; private set; } = [];
+
     public Version? Active => Running.Keys.Max();
 
     public NodeState Observe(string salt)
@@ -40,6 +53,10 @@ internal sealed class ModelHost(int number)
                 Fleets.Known(version) with
                 {
                     PendingSettings = Pending(version),
+                    PendingFolders =
+                    [
+                        .. Folders.Keys.Where(path => Mounts[version].GetValueOrDefault(path) != Folders[path].HostPath),
+                    ],
                     IsRestartable = true,
                 }
             ),
@@ -55,6 +72,7 @@ internal sealed class ModelHost(int number)
             )
             {
                 Replaced = [.. (Store.ReturnTo(Active).History.Releases ?? []).Select(change => change.Describe())],
+                RunsWorker = RunsWorker,
             },
             Settings =
             [
@@ -67,13 +85,41 @@ internal sealed class ModelHost(int number)
                 )),
             ],
             Gateway = Gateway,
+            CreatesFolders = true,
+            Folders =
+            [
+                .. Folders.Values.Select(folder =>
+                    folder with
+                    {
+                        IsActive = ActiveShares.Contains(folder.GuestPath),
+                        HasFiles = Files.ContainsValue(folder.HostPath),
+                    }
+                ),
+            ],
         };
     }
 
     public string[] Pending(Version version) =>
         SettingHistory.Differences(Store.Of(version), [.. Running[version].Select(s => ToSetting(s.Key, s.Value))]);
 
-    public void Start(Version version) => Running[version] = ByName(Store.Of(version));
+    public void Start(Version version)
+    {
+        Running[version] = ByName(Store.Of(version));
+        Mounts[version] = Folders.ToDictionary(folder => folder.Key, folder => folder.Value.HostPath);
+    }
+
+    public void Share(IReadOnlyList<string> paths)
+    {
+        ActiveShares = paths;
+        foreach (string path in paths)
+            Folders.TryAdd(path, new("web", FolderKind.Shared, "/shared" + path, IsGranted: false) { GuestPath = path });
+    }
+
+    public void Grant(FolderGrant grant) =>
+        Folders[grant.GuestPath!] = new("web", FolderKind.Shared, grant.HostPath, IsGranted: true)
+        {
+            GuestPath = grant.GuestPath,
+        };
 
     public void Set(string name, SetSettingRequest? value)
     {

@@ -32,6 +32,9 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
     /// <summary>The problems so far, to which a caller may add its own.</summary>
     public List<string> Problems { get; } = [];
 
+    /// <summary>Whether the inspection found the release's files as they were when it was made.</summary>
+    public bool IsIntact { get; private set; }
+
     /// <summary>The names of a deployment's hosts, selected or not, which share one migration; null without a file.</summary>
     public IEnumerable<string>? Hosts { get; init; }
 
@@ -43,7 +46,8 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
     public async Task<FleetSnapshot> InspectAsync(IReadOnlyList<NodeReference> nodes)
     {
         Task<FleetSnapshot> reading = ReadAsync(nodes);
-        Problems.AddRange(release.Source is null ? InspectRelease() : []);
+        Problems.AddRange(release is { Source: null, IsPlaceholder: false } ? InspectRelease() : []);
+        IsIntact = Problems is [];
         FleetSnapshot fleet = await reading.ConfigureAwait(false);
         Problems.AddRange(_reader.Problems);
         return fleet;

@@ -72,7 +72,7 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
         if (fleet.Latest is { IsOpen: true } open)
             yield return $"The rollout of {open.Version} by {open.Operator} is still open ({open.State}). "
                 + $"Finish it with {(open.State == RolloutState.Paused ? "Approve" : "Resume")}-AppRollout, "
-                + "or roll it back with Stop-AppRollout.";
+                + "or roll it back with Stop-AppRollout. With a deployment file, -ReplaceRollout does that.";
         if (Where(node => node.Find(_version)?.State == AppVersionState.Obsolete) is { } retired)
             yield return $"{_version} is obsolete on {retired}. Give the release a higher version.";
         if (Where(node => node.Active > _version || node.LiveVersions.Any(other => other > _version)) is { } newer)

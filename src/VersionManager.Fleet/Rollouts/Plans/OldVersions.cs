@@ -64,7 +64,11 @@ internal sealed class OldVersions(ReleaseManifest release, FleetSnapshot fleet, 
             && (release.OwnsData() || _older.Any(known => known.IsDefault && !CanKeep(known)))
         )
             yield return "Each version has its own data, so a kept one would miss writes and then serve stale data. Use -Keep 0, "
-                + "-Strategy Cutover, or -Strategy Single without -State. See docs/reference/stopping.md.";
+                + (
+                    release.Shared is not null && !release.OwnsData()
+                        ? "with SharedState = $true, for this deployment only. From then on, the versions share their files."
+                        : "-Strategy Cutover, or -Strategy Single with -SharedState. See docs/reference/stopping.md."
+                );
         if (
             options is { RemoveState: true, AcceptDataLoss: false }
             && release.Hooks.Migrate is null

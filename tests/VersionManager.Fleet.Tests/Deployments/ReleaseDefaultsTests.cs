@@ -6,7 +6,7 @@ using VersionManager.Fleet.Deployments;
 namespace VersionManager.Fleet.Tests.Deployments;
 
 /// <summary>The canned daemons are too old to migrate once, and run 2.0.</summary>
-public sealed class MigrationDefaultTests(CannedFleet fleet) : IClassFixture<CannedFleet>
+public sealed class ReleaseDefaultsTests(CannedFleet fleet) : IClassFixture<CannedFleet>
 {
     private static readonly ReleaseRequest Web = new()
     {
@@ -50,6 +50,49 @@ public sealed class MigrationDefaultTests(CannedFleet fleet) : IClassFixture<Can
         Assert.Empty(fleet.Output.Warnings);
     }
 
+    [Fact]
+    public async Task State_ThatIsShared_MigratesOnceAndGetsAMountPoint()
+    {
+        fleet.Reset();
+
+        ReleaseManifest release = await MakeAsync(
+            Web with
+            {
+                State = ["./files/up/", "/app/files/up/small"],
+                SharedState = true,
+            }
+        );
+
+        Assert.True(release.MigratesOnce());
+        Assert.Equal(["/app/files/up"], release.Shared!);
+        Assert.Equal(["files/up"], release.EmptyFolders);
+        Assert.False(release.OwnsData());
+    }
+
+    [Theory]
+    [InlineData("volume", true)]
+    [InlineData("volume, nodes own state", null)]
+    [InlineData("volume, nodes own state, no hook", true)]
+    [InlineData("volume, automatic, keeps", false)]
+    [InlineData("state", false)]
+    [InlineData("state, keeps", true)]
+    [InlineData("state, once", true)]
+    [InlineData("state, no hook", true)]
+    public void SharesState_UnlessTheHookMayCopyIt(string words, bool? expected)
+    {
+        ReleaseRequest request = Web with
+        {
+            State = words.StartsWith("state", StringComparison.Ordinal) ? ["/data"] : null,
+            Hooks = words.Contains("no hook") ? new() : Web.Hooks,
+            MigrationStart =
+                words.Contains("once") ? MigrationStart.Once
+                : words.Contains("automatic") ? MigrationStart.Automatic
+                : null,
+        };
+
+        Assert.Equal(expected, ReleaseDefaults.SharesState(request, words.Contains("keeps"), words.Contains("nodes own")));
+    }
+
     private async Task<ReleaseManifest> MakeAsync(ReleaseRequest request, params NodeReference[] nodes)
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("vm-release-");
@@ -57,7 +100,7 @@ public sealed class MigrationDefaultTests(CannedFleet fleet) : IClassFixture<Can
         {
             File.WriteAllText(Path.Combine(folder.FullName, "page"), "");
             var maker = new ReleaseMaker(
-                await MigrationDefault.ApplyAsync(request, nodes, fleet.Work),
+                await ReleaseDefaults.ApplyAsync(request, keepsVersions: false, nodes, fleet.Work),
                 folder.FullName,
                 CancellationToken.None
             )
