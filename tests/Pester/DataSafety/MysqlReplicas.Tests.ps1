@@ -92,7 +92,8 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
     Context 'MySQL, which starts without GTIDs' -Skip:$noMysql {
         BeforeAll {
             $demo = $mysql
-            $demo.Hosts, $demo.VmNodes, $demo.Folder = $mariadb.Hosts, $mariadb.VmNodes, "$TestDrive/mysql"
+            $demo.Hosts, $demo.VmNodes = $mariadb.Hosts, $mariadb.VmNodes
+            $demo.Folder = (New-Item -ItemType Directory "$TestDrive/mysql").FullName
             $demo.SigningKey = "$($demo.Folder)/publisher"
             # These shrink a server's memory, which it clears at each start, and keep an idle one from spinning.
             $demo.Driver.Options = 'innodb-buffer-pool-size = 32M', 'innodb-log-writer-threads = OFF',
