@@ -128,6 +128,7 @@ internal static class RequestEvents
             "DELETE /v1/settings/{application}/{name}" => $"Remove {setting} of {target}",
             "POST /v1/settings/{application}/{name}/reapply" => $"Reapply the change to {setting} of {target}",
             "POST /v1/deployments/{application}/restore" => $"Undo the failed deployment of {target}",
+            "PUT /v1/deployments/{application}/worker" => $"Allow or forbid the worker of {target}",
             "POST /v1/gateway-settings/{application}" => $"Change the gateway settings of {target}",
             "POST /v1/gateways/{application}/compensations" => $"Run the compensate hook of {target}",
             "POST /v1/writes/{application}/{version}/repairs" => $"Repair the writes of {target}",

@@ -100,6 +100,7 @@ public sealed class ControlApiTests
         "POST /v1/writes/{application}/{version}/repairs",
         "PUT /v1/comparisons/{application}",
         "PUT /v1/deployments/{application}",
+        "PUT /v1/deployments/{application}/worker",
         "PUT /v1/fleet",
         "PUT /v1/migrations/{application}/schema",
         "PUT /v1/releases/{application}/{version}/files/{sha256}",
