@@ -79,7 +79,7 @@ internal sealed class FolderChanges(DesiredState file)
         foreach (
             string copy in plan.NodesOf(GrantFolders)
                 .SelectMany(Moves)
-                .Select(move => ShellText.Join("cp", "-an", $"{move.Old.HostPath}/.", move.New.HostPath))
+                .Select(move => $"cp -an {ShellText.Join($"{move.Old.HostPath}/.", move.New.HostPath)}")
                 .Distinct()
         )
             yield return $"Until a host restarts, its new files go to the former folder. Afterwards, run on each host: {copy}";

@@ -150,7 +150,7 @@ public sealed class DeploymentPlannerTests
     [InlineData("delete n2, n2 down", "cannot be stopped")]
     [InlineData("setting, approval", "no approval")]
     [InlineData("shared, version", "Each host has its own /up")]
-    [InlineData("folder, n2 uploads, accept loss", "cp -an /shared/up/. /srv/up")]
+    [InlineData("folder, n2 uploads, accept loss", "cp -an '/shared/up/.' '/srv/up'")]
     [InlineData("n2 uploads, delete n2", "The files in /up stay on n2, in /shared/up")]
     [InlineData("release pooler, pooler", "POOLER_PORT changes on n1, n2.")]
     public async Task Plan_ThatLeavesADifference_Warns(string edits, string text) =>
