@@ -20,7 +20,7 @@ internal sealed class InstanceManager(Options options)
 {
     private static readonly TimeSpan GuardInterval = TimeSpan.FromSeconds(10);
     private readonly LibraryWatch _libraries = new(options);
-    private FinalCopy? _prepared;
+    private readonly PreparedFinalCopy _final = new();
 
     public int Run(string[] arguments)
     {
@@ -39,23 +39,10 @@ internal sealed class InstanceManager(Options options)
 
     private void Handle(Supervisor supervisor, string command, ServerPair servers, CancellationToken killed)
     {
-        // Every command ends the prepared sessions, after it has used them or because they are no longer needed.
-        using FinalCopy? prepared = Interlocked.Exchange(ref _prepared, null);
+        _final.Handle(command, servers, killed);
         var swap = new DataSwap(options.Data);
         switch (command)
         {
-            case ManagerCommands.PrepareFinal:
-                prepared?.Dispose();
-                _prepared = FinalCopy.Open(servers, warmsUp: true, killed);
-                break;
-            case ManagerCommands.Final when prepared?.CanRun(servers.Cutover) == true:
-                prepared.Run(servers.Hook, killed);
-                break;
-            case ManagerCommands.Final:
-                prepared?.Dispose();
-                using (FinalCopy final = FinalCopy.Open(servers, warmsUp: false, killed))
-                    final.Run(servers.Hook, killed);
-                break;
             case ManagerCommands.InstallCopy:
                 Exchange(supervisor, () => swap.Install(servers.Cutover.Id), killed);
                 break;

@@ -45,7 +45,8 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
             try
             {
                 Server source = Server.Connect(options, $"{plan.From}", process.Socket, options.Password);
-                return Examine(new(options, source, Server.Connect(options, $"{plan.To}", folder, "")), folder);
+                CopyMethod[] methods = IsForward ? [CopyMethod.Logical, CopyMethod.Physical] : [CopyMethod.Logical];
+                return Examine(new(options, source, Server.Connect(options, $"{plan.To}", folder, "")), methods, folder);
             }
             finally
             {
@@ -108,9 +109,11 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
         }
     }
 
-    private List<Finding> Examine(ServerPair servers, string folder)
+    /// <param name="servers">The source, and an empty target.</param>
+    /// <param name="methods">Those that the switch may choose.</param>
+    /// <param name="hostFolder">See <see cref="Trial"/>.</param>
+    public static List<Finding> Examine(ServerPair servers, CopyMethod[] methods, string? hostFolder)
     {
-        CopyMethod[] methods = IsForward ? [CopyMethod.Logical, CopyMethod.Physical] : [CopyMethod.Logical];
         var copy = CopyFacts.Observe(servers);
         SourceFacts source = Check.Read(servers.Source, "check-server", CatalogJson.Default.SourceFacts);
         TargetFacts target = Check.Read(servers.Target, "describe-target", CatalogJson.Default.TargetFacts);
@@ -118,7 +121,7 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
             new(servers.Request, source, target, method)
             {
                 FreeBytes = long.MaxValue,
-                SourceWillFollow = IsForward,
+                SourceWillFollow = servers.Cutover.IsForward,
                 PauseCopyBytes = copy.PauseCopyBytes,
                 UnreachableDatabases = [.. servers.Source.UnreachableDatabases().Select(database => database.Name)],
             };
@@ -143,7 +146,7 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
                 untried.Add(database.Name);
         }
         if (findings.Texts(Severity.Refusal) is [])
-            new Trial(servers, isLogical: !IsForward, folder).Run(except: untried);
+            new Trial(servers, isLogical: methods is [CopyMethod.Logical], hostFolder).Run(except: untried);
         return findings;
     }
 }

@@ -18,6 +18,9 @@ internal sealed class Server
     /// <summary>In the configuration of a server whose hooks suspend and resume pg_cron.</summary>
     public const string CronLabel = "# This version runs the jobs of pg_cron only while it is active.";
 
+    /// <summary>In the data directory of a server that vmcompose upgrades, in place of the generated configuration.</summary>
+    public const string PlainConfiguration = "vmcompose.conf";
+
     /// <summary>The phase in which the follow hook runs a rollback's check. Its sessions wait only briefly for a lock.</summary>
     public const string BackgroundCheck = "follow check";
 
@@ -193,9 +196,13 @@ internal sealed class Server
     /// <summary>Whether the configuration that its recipe has generated contains a comment.</summary>
     public bool HasLabel(string label) =>
         Value<bool>(
-            "SELECT position($1 IN pg_read_binary_file($2, 0, 9999999, true)) > 0 IS TRUE",
+            """
+            SELECT bool_or(position($1 IN pg_read_binary_file(file, 0, 9999999, true)) > 0) IS TRUE
+            FROM unnest(ARRAY[$2, $3]) file
+            """,
             RawText.Encoding.GetBytes(label),
-            Options.ConfigurationFile
+            Options.ConfigurationFile,
+            PlainConfiguration
         );
 
     /// <summary>Whether its activate hook would resume suspended jobs in a database.</summary>

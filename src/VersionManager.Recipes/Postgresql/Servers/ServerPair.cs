@@ -61,10 +61,15 @@ internal sealed class ServerPair(Options options)
     public void ForgetTarget() => _target = null;
 
     /// <summary>Where the other version's server reaches that of a version.</summary>
-    public string AddressOf(string version) =>
-        options.VersionSockets is string folder && Directory.Exists(Path.Join(folder, version))
+    public string AddressOf(string version)
+    {
+        // vmcompose names the folders of both sockets.
+        if (Hook[version == Hook["VM_VERSION"] ? "VM_SOCKET" : "VM_PREDECESSOR_SOCKET"] is string socket)
+            return socket;
+        return options.VersionSockets is string folder && Directory.Exists(Path.Join(folder, version))
             ? Path.Join(folder, version)
             : Hook.Require("VM_PREDECESSOR_ADDRESS");
+    }
 
     /// <summary>Where this guest sees a server's data. An imported version has it in its second state folder.</summary>
     public string DataOf(Server server)
@@ -92,7 +97,7 @@ internal sealed class ServerPair(Options options)
     }
 
     private static string OwnHost(Options options) =>
-        File.Exists($"{Options.Sockets}/.s.PGSQL.{options.Port}") ? Options.Sockets : "127.0.0.1";
+        options.Hook["VM_SOCKET"] ?? (File.Exists($"{Options.Sockets}/.s.PGSQL.{options.Port}") ? Options.Sockets : "127.0.0.1");
 
     private string HostOf(bool isOwn) => isOwn ? OwnHost(options) : AddressOf(Cutover.RunsInTarget ? Cutover.From : Cutover.To);
 }
