@@ -1,7 +1,15 @@
 using VersionManager.Recipes;
+using VersionManager.Recipes.Compose;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
+
+if (args is [ComposeCommand.Name, .. string[] rest])
+    return ComposeCommand.Run(rest);
+
+// The download that upgrades Compose projects is this program under another name.
+if (Path.GetFileName(Environment.GetCommandLineArgs()[0]).StartsWith(ComposeCommand.Name, StringComparison.Ordinal))
+    return ComposeCommand.Run(args);
 
 if (args is not [string recipe, string command, .. string[] arguments])
 {

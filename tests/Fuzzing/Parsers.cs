@@ -37,6 +37,7 @@ public static class Parsers
             ["connection-info"] = RecipeParsers.ReadConnectionInfo,
             ["datagram-header"] = ReadDatagramHeader,
             ["distribution-facts"] = DistributionParsers.ReadFacts,
+            ["compose"] = ComposeParsers.Read,
             ["docker-config"] = RegistryParsers.ReadConfig,
             ["dump"] = RecipeParsers.ReadDump,
             ["firewall-table"] = ReadFirewallTable,

@@ -12,8 +12,8 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
 {
     public static readonly Rule ServerInContainer = Rule.Refusal(
         "The server runs in a container or a guest.",
-        "Stop it, run the host's package of the same version on its data as a systemd service, and import that. Or publish a "
-            + "new release, and restore a dump into it."
+        "For PostgreSQL in Docker Compose, use Invoke-DatabaseUpgrade -ComposeFile. Otherwise stop it, run the host's package of "
+            + "the same version on its data as a systemd service, and import that."
     );
 
     public static readonly Rule SecondServerOnPort = Rule.Refusal(

@@ -1,0 +1,126 @@
+using System.Text.Json.Nodes;
+using VersionManager.Recipes.Compose.Docker;
+using VersionManager.Recipes.Compose.Driving;
+using VersionManager.Recipes.Compose.Plans;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Tests.Compose;
+
+public sealed class ServiceTests
+{
+    private const string Home = "/var/lib/postgresql";
+    private const string Data = $"{Home}/data";
+
+    [Theory]
+    [InlineData(Data, Data, Data, "", false)]
+    [InlineData($"{Data}/", $"{Data}/pgdata/", Data, "pgdata", false)]
+    [InlineData(Home, $"{Home}/18/docker", Home, "18/docker", false)]
+    [InlineData(Data, $"{Home}/18/docker", Home, "18/docker", true)]
+    [InlineData(Data, Data, Home, "", false)]
+    [InlineData(Home, Data, Data, "", true)]
+    [InlineData("/srv", "/srv/pg", Data, "pg", false)]
+    public void Locate_FindsThePlace_AndAMountThatMustChange(
+        string target,
+        string data,
+        string declared,
+        string place,
+        bool changes
+    )
+    {
+        DataLocation location = ServiceDecision.Locate(Samples.Service(target), data, [declared]);
+
+        Assert.Equal(("shop_data", place, changes), (location.Volume.Source, location.Place, location.Change is not null));
+        Assert.Equal(data.TrimEnd('/'), Path.Join(location.Volume.Target, location.Place));
+    }
+
+    [Theory]
+    [InlineData("/backups", Data, "", "needs a named volume")]
+    [InlineData(Data, $"{Data}/a b", "", "only 60 letters")]
+    [InlineData(Data, $"{Data}/../x", "", "only 60 letters")]
+    [InlineData(Data, Data, $$"""{ "type": "bind", "source": "/wal", "target": "{{Data}}/pg_wal" },""", "inside the data")]
+    public void Locate_RefusesDataThatCannotMove(string target, string data, string other, string reason) =>
+        AssertRefused(reason, () => ServiceDecision.Locate(Samples.Service(target, otherMounts: other), data, [Data]));
+
+    [Theory]
+    [InlineData("postgres", "")]
+    [InlineData("-c fsync=off", "-c fsync=off")]
+    [InlineData("docker-entrypoint.sh /usr/bin/postgres -c wal_level=logical", "-c wal_level=logical")]
+    [InlineData("postgres -c cluster_name=-D", "-c cluster_name=-D")]
+    public void Arguments_AreThoseOfPostgres(string command, string arguments) =>
+        Assert.Equal(arguments, string.Join(' ', ServiceDecision.Arguments(command.Split(' '))));
+
+    [Theory]
+    [InlineData("sh -c postgres", "runs sh")]
+    [InlineData("postgres -c wal_level=replica", "sets wal_level")]
+    [InlineData("postgres --config-file=/etc/pg.conf", "sets config_file")]
+    [InlineData("-cDATA_DIRECTORY=/x", "sets data_directory")]
+    [InlineData("postgres -k /tmp", "sets unix_socket_directories")]
+    public void Arguments_ThatOverrideTheUpgrades_AreRefused(string command, string reason) =>
+        AssertRefused(reason, () => ServiceDecision.Arguments(command.Split(' ')));
+
+    [Fact]
+    public void Replicas_AreRefused() =>
+        AssertRefused(
+            "2 replicas",
+            () => ServiceDecision.RequireSupported(Samples.Service(more: """ "deploy": { "replicas": 2 }, """))
+        );
+
+    [Theory]
+    [InlineData("""{ "db": { "image": "mysql" } }""", "only PostgreSQL")]
+    [InlineData("""{ "a": { "environment": { "PGDATA": "/a" } }, "b": { "environment": { "PGDATA": "/b" } } }""", "a, b")]
+    public void Choose_WithoutOneDatabase_IsRefused(string services, string reason) =>
+        AssertRefused(reason, () => Service.Choose($$"""{ "services": {{services}} }""", null));
+
+    [Fact]
+    public void ModelWith_KeepsDollarSignsAsText()
+    {
+        Service service = Samples.Service(more: """ "environment": { "NOTE": "$$HOME" }, "build": {}, """);
+        Release older = Samples.Release(15) with { Arguments = ["-c", "cluster_name=${X}"] };
+
+        Service changed = Service.Choose(service.ModelWith(older, "postgres:15", "shop_data"), null);
+
+        Assert.Equal(("$HOME", Home, false), (changed.Environment["NOTE"], changed.Environment["PGDATA"], changed.IsBuilt));
+        Assert.Equal(["postgres", "-c", "cluster_name=${X}"], changed.Command!);
+        Assert.Equal(Home, Assert.Single(changed.Mounts).Target);
+    }
+
+    [Fact]
+    public void Mount_KeepsAPathInOneField() =>
+        Assert.Equal(
+            "\"type=bind\",\"source=/a,readonly=\"\"x\",\"target=/b\"",
+            new Mount("bind", "/a,readonly=\"x", "/b").ToOption()
+        );
+
+    [Theory]
+    [InlineData("""{ "SecurityOptions": ["name=rootless"] }""", true, "rootless")]
+    [InlineData("""{ "OperatingSystem": "Docker Desktop" }""", true, "virtual machine")]
+    [InlineData("""{ "ServerErrors": ["Cannot connect"] }""", true, "Cannot connect")]
+    [InlineData("{}", false, "sudo")]
+    public void Engine_ThatCannotHoldClients_IsRefused(string info, bool isRoot, string reason) =>
+        Assert.Contains(reason, Engine.FindObstacle(JsonNode.Parse(info)!, isRoot), StringComparison.Ordinal);
+
+    [Fact]
+    public void CommandLine_TakesOptionsBeforeAndAfterTheCommand()
+    {
+        var parsed = Arguments.Parse(["-f", "a b.yml", "upgrade", "--project-name=x=y", "db", "--max-pause", "2.5", "-y"]);
+
+        Assert.Equal(
+            ("upgrade", "db", 2.5, true),
+            (parsed.Command, parsed.Service, parsed.MaxPause.TotalSeconds, parsed.IsConfirmed)
+        );
+        Assert.Equal(["-f", "a b.yml", "--project-name", "x=y"], parsed.ComposeOptions);
+    }
+
+    [Theory]
+    [InlineData("upgrade --dry-run=no", "no option --dry-run=no")]
+    [InlineData("upgrade -f", "needs a value")]
+    [InlineData("upgrade -f -", "standard input")]
+    [InlineData("upgrade a b", "one service")]
+    [InlineData("up", "no command 'up'")]
+    [InlineData("upgrade --max-pause 5s", "number of seconds")]
+    public void CommandLine_ThatIsWrong_IsRefused(string line, string reason) =>
+        AssertRefused(reason, () => Arguments.Parse(line.Split(' ')));
+
+    internal static void AssertRefused(string reason, Action action) =>
+        Assert.Contains(reason, Assert.Throws<HookException>(action).Message, StringComparison.Ordinal);
+}

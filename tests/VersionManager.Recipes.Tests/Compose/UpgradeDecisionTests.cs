@@ -1,0 +1,105 @@
+using System.Text.Json;
+using VersionManager.Recipes.Compose.Driving;
+using VersionManager.Recipes.Compose.Plans;
+using static VersionManager.Recipes.Tests.Compose.Samples;
+using static VersionManager.Recipes.Tests.Compose.ServiceTests;
+
+namespace VersionManager.Recipes.Tests.Compose;
+
+public sealed class UpgradeDecisionTests
+{
+    private static readonly Journal Following = Journal(Release(15), Release(18, "18/docker")) with { Step = Step.Following };
+
+    [Theory]
+    [InlineData("postgres:18", "postgres:15")]
+    [InlineData("postgres:18.1-alpine3.18", "postgres:15-alpine3.18")]
+    [InlineData("postgis/postgis:18-3.5", "postgis/postgis:15-3.5")]
+    [InlineData("pgvector/pgvector:0.8.18-pg18@sha256:00", "pgvector/pgvector:0.8.18-pg15")]
+    [InlineData("host:5000/postgres", "host:5000/postgres:15")]
+    [InlineData("postgres:latest", "postgres:15")]
+    public void GuessImage_ReplacesTheMajorVersion(string image, string older) =>
+        Assert.Equal(older, UpgradeDecision.GuessImage(image, 18, 15));
+
+    [Fact]
+    public void ChooseImage_TakesTheOneWithTheDatasOwner()
+    {
+        Release alpine = Release(15, libraries: "musl", user: 70) with { Image = "postgres:15-alpine" };
+
+        Assert.Same(alpine, UpgradeDecision.ChooseImage([Release(15), alpine], new("", 15, 70), "postgres:15"));
+    }
+
+    [Fact]
+    public void ChooseImage_BetweenDebianReleases_DoesNotGuess() =>
+        Assert.Null(
+            UpgradeDecision.ChooseImage([Release(15), Release(15, libraries: "glibc 2.41")], new("", 15, 999), "postgres:15")
+        );
+
+    [Fact]
+    public void ChooseData_WithTwoDirectories_IsRefused() =>
+        AssertRefused("several", () => UpgradeDecision.ChooseData([new("", 15, 999), new("18/docker", 18, 999)], "v"));
+
+    [Fact]
+    public void Plan_ForAMinorUpdate_CopiesNothing() =>
+        Assert.Null(UpgradeDecision.Plan("1", "v", Release(15), Release(15) with { ImageId = "other" }));
+
+    [Fact]
+    public void Plan_ForOtherLibraries_LabelsBothVersions()
+    {
+        Journal journal = UpgradeDecision.Plan("1", "v", Release(15), Release(15, libraries: "musl"))!;
+
+        Assert.Equal(("15-glibc236", "15-musl", true), (journal.Source.Label, journal.Target.Label, journal.IsForward));
+    }
+
+    [Theory]
+    [InlineData(11, 18, "UnsupportedMajor")]
+    [InlineData(13, 14, "UnsupportedMajor")]
+    [InlineData(15, 15, "PGDATA leads to /new")]
+    public void Plan_ThatCannotWork_IsRefused(int from, int to, string reason) =>
+        AssertRefused(reason, () => UpgradeDecision.Plan("1", "v", Release(from), Release(to, "new")));
+
+    [Fact]
+    public void PlanWhileFollowing_WithTheOldImage_GoesBack_AndCanResume()
+    {
+        Journal back = UpgradeDecision.PlanWhileFollowing("2", Following, Release(15))!;
+
+        Assert.Equal(("18", "15", false, Step.Copying), (back.Active.Label, back.Inactive.Label, back.IsForward, back.Step));
+        Assert.Equal(Json(Following), Json(back.ResumeFollowing()));
+    }
+
+    [Theory]
+    [InlineData(19, "glibc 2.36")]
+    [InlineData(15, "musl")]
+    public void PlanWhileFollowing_WithAThirdImage_IsRefused(int major, string libraries) =>
+        AssertRefused("finish", () => UpgradeDecision.PlanWhileFollowing("2", Following, Release(major, libraries: libraries)));
+
+    [Theory]
+    [InlineData(Step.Copying, "forward 15 18 /v/.vmcompose/18/data /v")]
+    [InlineData(Step.CleaningUp, "forward 15 18 /v/18/docker /v/.vmcompose/15/data")]
+    [InlineData(Step.Following, "reverse 18 15 /v/18/docker /v/.vmcompose/15/data")]
+    internal void HookVariables_FollowTheData(Step step, string expected)
+    {
+        Dictionary<string, string> variables = new VolumeLayout("/v").HookVariables(Following with { Step = step });
+        string[] names = ["VM_DIRECTION", "VM_MIGRATE_FROM", "VM_MIGRATE_TO", "VM_SOCKET", "VM_PREDECESSOR_SOCKET"];
+
+        Assert.Equal(expected, string.Join(' ', names.Select(name => variables[name])));
+    }
+
+    [Fact]
+    public void Status_ShowsTheLastReport_InTheWordsOfCompose()
+    {
+        string[] log =
+        [
+            """{"ready":true,"message":"Version 15 follows.","lagBytes":0}""",
+            """{"ready":false,"message":"It has ended.","warning":"Or run 'Stop-AppVersion a 15' if it still lists it."}""",
+            """{"progress":0.5,"message":"Comparing"}""",
+            "{ no report",
+        ];
+
+        Assert.Equal(
+            "It has ended. A quick way back is not ready. Or run 'vmcompose finish', and delete the old data.",
+            Terminal.Reword(Status.Describe(log)!)
+        );
+    }
+
+    private static string Json(Journal journal) => JsonSerializer.Serialize(journal, ComposeJson.Default.Journal);
+}
