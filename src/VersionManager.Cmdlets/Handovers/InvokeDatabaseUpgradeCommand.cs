@@ -25,10 +25,23 @@ namespace VersionManager.Cmdlets;
 /// <code>Invoke-DatabaseUpgrade n1 -To 18 -Unit postgresql@15-main -KeepRollback</code>
 /// <para>Serves from 18 while 15 follows. Without -KeepRollback, -To 18 then finishes and -To 15 goes back.</para>
 /// </example>
-[Cmdlet(VerbsLifecycle.Invoke, "DatabaseUpgrade", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+/// <example>
+/// <code>Invoke-DatabaseUpgrade n1 -ComposeFile /srv/shop/compose.yaml</code>
+/// <para>Moves PostgreSQL to the image that this file on the host names, with vmcompose.</para>
+/// </example>
+[Cmdlet(
+    VerbsLifecycle.Invoke,
+    "DatabaseUpgrade",
+    SupportsShouldProcess = true,
+    ConfirmImpact = ConfirmImpact.High,
+    DefaultParameterSetName = HostSet
+)]
 [OutputType(typeof(DatabaseUpgrade))]
 public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
 {
+    private const string HostSet = "Host";
+    private const string ComposeSet = "Compose";
+
     private readonly List<NodeReference> _nodes = [];
     private volatile bool _hasStarted;
 
@@ -43,28 +56,38 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
 
     /// <summary>A version that is installed on the host, such as 18 or 8.4, the folder of its programs there, or the code name of
     /// a Debian release.</summary>
-    [Parameter(Mandatory = true)]
+    [Parameter(Mandatory = true, ParameterSetName = HostSet)]
     [ValidateNotNullOrEmpty]
     [TextTransformation]
     public string To { get; set; } = "";
 
+    /// <summary>The host's Docker Compose files, in which you have changed PostgreSQL's image.</summary>
+    [Parameter(Mandatory = true, ParameterSetName = ComposeSet)]
+    [ValidateNotNullOrEmpty]
+    public string[] ComposeFile { get; set; } = [];
+
+    /// <summary>The Compose service, if the project has several databases.</summary>
+    [Parameter(ParameterSetName = ComposeSet)]
+    [ValidatePattern("^[A-Za-z0-9_.][A-Za-z0-9_.-]*$")]
+    public string? Service { get; set; }
+
     /// <summary>The server's systemd unit, if the host has several servers.</summary>
-    [Parameter]
+    [Parameter(ParameterSetName = HostSet)]
     [ValidateNotNullOrEmpty]
     public string? Unit { get; set; }
 
     /// <summary>The server's TCP port, if the host has several servers.</summary>
-    [Parameter]
+    [Parameter(ParameterSetName = HostSet)]
     [ValidateRange(1, 65535)]
     [NumberTransformation]
     public int? Port { get; set; }
 
-    /// <summary>Leaves both versions running under the daemon, so that going back is quick.</summary>
+    /// <summary>Leaves both versions running, so that going back is quick.</summary>
     [Parameter]
     public SwitchParameter KeepRollback { get; set; }
 
     /// <summary>How long the switch may pause clients: seconds, a TimeSpan, or text such as '500ms'. The default
-    /// is 5 s.</summary>
+    /// is 5 s, and 10 s in Compose.</summary>
     [Parameter]
     [PauseTransformation]
     public TimeSpan? MaxPause { get; set; }
@@ -76,12 +99,12 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     public Hashtable Setting { get; set; } = [];
 
     /// <summary>The SSH key for a host whose own daemon requires signatures.</summary>
-    [Parameter]
+    [Parameter(ParameterSetName = HostSet)]
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
     /// <summary>Upgrades although rules of the host's firewall do not apply to the server until the upgrade ends.</summary>
-    [Parameter]
+    [Parameter(ParameterSetName = HostSet)]
     public SwitchParameter AcceptFirewallBypass { get; set; }
 
     /// <summary>Asks for no confirmation.</summary>
@@ -103,7 +126,11 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
             SigningKey = FullPathOf(SigningKey),
             Settings = Setting.Cast<DictionaryEntry>().ToDictionary(entry => $"{entry.Key}", ReadSetting),
         };
-        Upgrade(goal, [.. _nodes.DistinctBy(node => node.Name, StringComparer.OrdinalIgnoreCase)], mayRepair: true);
+        NodeReference[] nodes = [.. _nodes.DistinctBy(node => node.Name, StringComparer.OrdinalIgnoreCase)];
+        if (ParameterSetName == HostSet)
+            Upgrade(goal, nodes, mayRepair: true);
+        else if (nodes.SkipWhile(node => TryUpgradeCompose(node, goal)).Skip(1).ToArray() is [_, ..] skipped && !IsWhatIf)
+            WriteWarning($"Nothing was changed on {NodeNames.Of(skipped.Select(node => node.Name))}.");
         base.EndProcessing();
     }
 
@@ -144,6 +171,22 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
             WriteWarning($"Nothing was changed on {NodeNames.Of(skipped)}.");
     }
 
+    private bool TryUpgradeCompose(NodeReference node, UpgradeGoal goal)
+    {
+        var upgrade = new ComposeUpgrade(node, ComposeFile, Service, goal);
+        Progress.Begin(Activity, 1);
+        if (TryOnHost(node.Name, upgrade.PlanAsync) is not { } plan)
+            return false;
+        string description = TerminalText.Escape($"On {node.Name}: {string.Join('\n', plan)}");
+        if ((!Force || IsWhatIf) && !ShouldProcess(description, description, $"Upgrade the database on {node.Name}?"))
+            return true;
+        _hasStarted = true;
+        if (TryOnHost(node.Name, upgrade.UpgradeAsync) is not { } result)
+            return false;
+        WriteObject(result);
+        return true;
+    }
+
     private bool TryUpgrade(PreparedDatabaseUpgrade plan) => (plan.Steps.Count > 0 && !IsConfirmed(plan)) || TryRun(plan);
 
     private bool IsConfirmed(PreparedDatabaseUpgrade plan)
@@ -158,18 +201,23 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     private bool TryRun(PreparedDatabaseUpgrade plan)
     {
         _hasStarted = true;
-        DatabaseUpgrade[]? results = RunWorkflow(async work =>
+        DatabaseUpgrade[]? results = TryOnHost(plan.Names, work => new UpgradeRunner(plan, work).RunAsync());
+        Array.ForEach(results ?? [], WriteObject);
+        return results is not null;
+    }
+
+    // Returns null after it has written the error.
+    private T? TryOnHost<T>(string names, Func<FleetWork, Task<T>> run)
+        where T : class =>
+        RunWorkflow(async work =>
         {
-            DatabaseUpgrade[]? done = null;
+            T? done = null;
             await work.ForEachAsync(
-                    [plan],
-                    async _ => done = await new UpgradeRunner(plan, work).RunAsync().ConfigureAwait(false),
-                    (_, error) => work.Fail(error, (error as NodeException)?.Node ?? plan.Names)
+                    [names],
+                    async _ => done = await run(work).ConfigureAwait(false),
+                    (_, error) => work.Fail(error, (error as NodeException)?.Node ?? names)
                 )
                 .ConfigureAwait(false);
             return done;
         });
-        Array.ForEach(results ?? [], WriteObject);
-        return results is not null;
-    }
 }
