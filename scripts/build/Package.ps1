@@ -36,6 +36,10 @@ function New-ModulePackage {
     Compress-PSResource -Path $module -DestinationPath $Destination -ErrorAction Stop
     Remove-Item -LiteralPath $module -Recurse
     New-CompanionPackage -Destination $Destination -Version $version
+    # Under this name, the recipes' program upgrades Compose projects.
+    foreach ($runtime in Get-BuiltRuntime) {
+        Copy-Item (Join-Path $out (Get-NodeProgramFolder $runtime) 'vmrecipe') (Join-Path $Destination "vmcompose-$runtime")
+    }
 
     $sums = Get-ChildItem -LiteralPath $Destination | Get-FileHash |
         ForEach-Object { "$($_.Hash.ToLowerInvariant())  $(Split-Path $_.Path -Leaf)" }

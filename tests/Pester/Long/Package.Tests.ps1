@@ -41,6 +41,12 @@ Describe 'The package' -Tag Long {
             Should -Be ($files -replace '$', ': OK' | Sort-Object)
     }
 
+    It 'has vmcompose, which needs no other file' {
+        $program = "$folder/repository/vmcompose-linux-$((dpkg --print-architecture) -replace 'amd64', 'x64')"
+
+        env -i -C / $program --version | Should -Be "vmcompose $(Get-ModuleVersion)"
+    }
+
     It 'installs from a local repository, with its notices and the pages that messages cite' {
         $module = Invoke-AsOperator {
             Register-PSResourceRepository local "$HOME/repository" -Trusted
