@@ -21,7 +21,7 @@ fi
 # A benchmark that is also a task has that task's needs. An unknown one has none, and build.ps1 rejects it.
 if [ "$task" = bench ] && [ $# -gt 1 ]; then
     case ${2,,} in
-        handovers | pauses | rollouts | scale | spread | status | paper) task=${2,,} ;;
+        handovers | pauses | rollouts | scale | spread | status | paper | compose) task=${2,,} ;;
         upgrade) task=handovers ;;
         datapath | web | mirror | -*) ;;
         *) task=unknown ;;
@@ -130,6 +130,11 @@ file /usr/share/java/postgresql.jar = libpostgresql-jdbc-java
 file /usr/lib/python3/dist-packages/psycopg_pool = python3-psycopg-pool
 file /usr/lib/python3/dist-packages/psycopg = python3-psycopg
 file /usr/share/java/zookeeper.jar = zookeeper'
+compose_needs='file /usr/sbin/dockerd = docker.io
+command musl-gcc = musl-tools
+command bison = bison
+command flex = flex
+command make = make'
 bench_needs='command haproxy = haproxy'
 web_bench_needs='command nginx = nginx
 command wrk = wrk'
@@ -162,6 +167,7 @@ needs() {
         safety) printf '%s\n' "$build_needs" "$node_needs" "$safety_needs" 'file /usr/bin/node = nodejs' ;;
         pauses) printf '%s\n' "$build_needs" "$node_needs" 'command sysbench = sysbench' ;;
         rollouts) printf '%s\n' "$build_needs" "$node_needs" 'command ansible-playbook = ansible-core' ;;
+        compose) printf '%s\n' "$build_needs" "$node_needs" "$systemd_needs" "$postgresql_needs" "$compose_needs" ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
         test | coverage) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" ;;
         fuzz) printf '%s\n' "$build_needs" "$fuzz_needs" ;;
@@ -184,10 +190,12 @@ needs() {
     esac
     case $task in
         demo) web_needs "$arguments" ;;
+        safety) [[ $arguments == *\ -ci* ]] || printf '%s\n' "$compose_needs" ;;
         test) [[ $arguments != *integration* ]] || printf '%s\n' "$integration_needs" ;;
         recipes)
             web_needs 'django nodejs grpc nginx'
             printf '%s\n' "$test_needs" "$integration_needs" "$vpn_needs" "$safety_needs" "$long_test_needs"
+            printf '%s\n' "$compose_needs"
             ;;
     esac
 }

@@ -40,5 +40,6 @@ function Set-ExhaustiveRun {
         $suite.Environment.VM_ALL_FAULTS = '1'
         # It emulates a machine.
         if ($suite.Name -eq 'Long.DebianUpgrade') { $suite.TimeLimit = '4h' }
+        if ($suite.Name -like '*.ComposeFaults*') { $suite.TimeLimit = '90m' }
     }
 }

@@ -1,0 +1,144 @@
+# Other images, volumes and states in which an operator arrives. Each test has a new project.
+
+BeforeAll {
+    function Assert-Data([int] $Major) {
+        Get-Major | Should -Be $Major
+        Invoke-Query @'
+SELECT count(*) FROM words; TABLE cache;
+BEGIN; CREATE EXTENSION amcheck; SELECT 'sound' FROM bt_index_check('words_pkey', true); ROLLBACK;
+'@ | Should -Be 2000, 7, 'sound'
+    }
+
+    function Invoke-Upgrade([int] $Major, [string] $Arguments) {
+        Invoke-Project "vmcompose upgrade --yes $Arguments 2>&1"
+        Assert-Data $Major
+    }
+
+    function Get-FirstWord { Invoke-Query 'SELECT left(min(word), 1) FROM words WHERE word !~ ''^_''' }
+}
+
+AfterEach { Remove-Project }
+
+It 'upgrades Alpine in a bind mount with a pinned PGDATA, and goes back after finish' {
+    $options = @{
+        Volume   = './a, "b"'.Replace('"', '\"')
+        Database = 'environment: { POSTGRES_PASSWORD: secret, PGDATA: /var/lib/postgresql/data/pgdata }'
+    }
+    Write-Project 15-alpine @options
+    Start-Database
+    $null = Invoke-Project @'
+docker compose exec -T -u postgres db sh -ec 'cd $PGDATA; mkdir conf.d; echo "work_mem = 7MB" >conf.d/own.conf
+    printf "include_dir = \047conf.d\047\nvacuum_defer_cleanup_age = 0\n" >>postgresql.conf
+    head -c 2000000 /dev/zero >backup.sql'
+'@
+
+    Write-Project 17-alpine @options
+    "$(Invoke-Upgrade 17)" | Should -Match 'vacuum_defer_cleanup_age is dropped'
+    Wait-Follower
+    $null = Invoke-Project 'vmcompose finish --yes'
+    Get-Remnant '/root/shop/a*' | Should -BeNullOrEmpty
+    Invoke-Query "INSERT INTO written DEFAULT VALUES; SHOW work_mem; SELECT size FROM pg_stat_file('backup.sql')" |
+        Should -Be '7MB', 2000000
+
+    Write-Project 15-alpine @options
+    $null = Invoke-Upgrade 15
+    Invoke-Query 'TABLE written' | Should -Be 1
+    Get-Remnant '/root/shop/a*' | Should -BeNullOrEmpty
+}
+
+It 'rebuilds the indexes from Alpine to Debian, whose user differs, and goes back' {
+    Write-Project 15-alpine
+    Start-Database
+    Get-FirstWord | Should -BeExactly 'B'
+
+    Write-Project 18
+    "$(Invoke-Upgrade 18)" | Should -Match 'sort differently'
+    Get-FirstWord | Should -Not -BeExactly 'B'
+    Wait-Follower
+
+    Write-Project 15-alpine
+    "$(Invoke-Upgrade 15)" | Should -Not -Match 'copies everything'
+    Get-FirstWord | Should -BeExactly 'B'
+}
+
+It 'copies from Debian to Alpine within one major version' {
+    Write-Project 15
+    Start-Database
+    "$(Invoke-Upgrade 15)" | Should -Match 'nothing to copy'
+
+    Write-Project 15-alpine
+    $null = Invoke-Upgrade 15
+
+    Get-FirstWord | Should -BeExactly 'B'
+    Wait-Follower
+}
+
+It 'upgrades after <Command>' -ForEach @{ Command = 'up -d' }, @{ Command = 'down' } {
+    Write-Project 15-alpine
+    Start-Database
+    Write-Project 17-alpine
+    $null = Invoke-Project "docker compose $Command 2>&1"
+
+    "$(Invoke-Project 'vmcompose upgrade --dry-run')" | Should -Match 'Starts postgres:15-alpine again'
+    Get-Container | Should -BeNullOrEmpty
+    $null = Invoke-Upgrade 17
+}
+
+It 'upgrades to the layout of 18 after down, as another user, with a password on the socket' {
+    $null = Invoke-Project 'install -d -o 1234 -g 1234 data'
+    $options = @{ Volume = './data'; Database = 'environment: { POSTGRES_PASSWORD: secret, POSTGRES_INITDB_ARGS: -A md5 }' }
+    Write-Project 15 @options
+    $null = Invoke-Project 'echo PGPASSWORD=secret >>db.env'
+    Start-Database
+    $null = Invoke-Project 'docker compose down 2>&1; chown -R 1234:1234 data'
+    $options.Database += "`nuser: '1234:1234'"
+    Write-Project 18 @options
+    $null = Invoke-Project 'echo PGPASSWORD=secret >>db.env'
+
+    $null = Invoke-Upgrade 18 '--from postgres:15'
+
+    Wait-Follower
+    Invoke-Project 'find data ! -user 1234' | Should -BeNullOrEmpty
+}
+
+It 'refuses a volume in which up -d has made an empty database' {
+    Write-Project 15
+    Start-Database
+    Write-Project 18
+    $null = Invoke-Project 'docker compose up -d --wait 2>&1'
+
+    Invoke-Failing 'vmcompose upgrade --yes' | Should -Match '(?s)PostgreSQL 15 in /, PostgreSQL 18 in /18/docker.*1$'
+}
+
+It 'starts no second server under another project name, follows no link, and refuses a remote engine' {
+    Write-Project 15 -Volume ./data
+    Start-Database
+    Write-Project 18 -Volume ./data
+
+    Invoke-Failing 'vmcompose -p other upgrade --yes' | Should -Match '(?s)shop-db-1 also runs PostgreSQL.*1$'
+    Invoke-Failing 'DOCKER_HOST=ssh://elsewhere vmcompose upgrade --yes' | Should -Match '(?s)is remote.*1$'
+    $null = Invoke-Project 'mkdir outside; ln -s /root/shop/outside data/18'
+    Invoke-Failing 'vmcompose upgrade --yes' | Should -Match '(?s)/18 in the volume is a link.*1$'
+
+    Invoke-Project 'ls -A outside' | Should -BeNullOrEmpty
+    Assert-Data 15
+    Get-Remnant /root/shop/data | Should -BeNullOrEmpty
+}
+
+It 'reverts a copy that a migration has aborted, and one that Ctrl-C has' {
+    Write-Project 15
+    Start-Database
+    Write-Project 18
+    Start-Suspended Copying 'upgrade --yes'
+    $null = Invoke-Project 'kill -INT $(cat /tmp/vmcompose.pid)'
+    Resume-Suspended | Should -Match '(?s)Interrupted.*was not switched.*1$'
+    Get-Remnant | Should -BeNullOrEmpty
+
+    Start-Suspended Copied 'upgrade --yes'
+    Invoke-Query 'CREATE VIEW added AS SELECT 1'
+    Resume-Suspended | Should -Match '(?s)CREATE VIEW.*was not switched.*1$'
+
+    Assert-Data 15
+    Invoke-Query 'INSERT INTO written DEFAULT VALUES; TABLE added' | Should -Be 1
+    Get-Remnant | Should -BeNullOrEmpty
+}
