@@ -1,0 +1,40 @@
+<#
+.SYNOPSIS
+    Measures vmcompose from PostgreSQL 15 to 18, beside a dump and restore and pg_upgrade --link in a container.
+.DESCRIPTION
+    Prints a Markdown table. The method is in docs/internals/benchmarks.md. Needs root, micromamba, and the output of
+    'build.ps1 Build'.
+.EXAMPLE
+    ./build.sh bench compose -Scale 7
+#>
+[CmdletBinding()]
+param(
+    # The sizes, as pgbench's scale of 15 MB each.
+    [string[]] $Scale = '6,128',
+
+    # Where the build put the programs.
+    [string] $Artifacts = (Join-Path $PSScriptRoot '../out')
+)
+
+Set-StrictMode -Version 3.0
+$ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot '../scripts/build/PlainOutput.ps1')
+Import-Module (Join-Path $PSScriptRoot '../scripts/compose/VersionManager.Compose.psm1')
+Import-Module (Join-Path $PSScriptRoot '../scripts/cutover/VersionManager.Cutover.psm1')
+Import-Module (Join-Path $PSScriptRoot '../scripts/testbed/VersionManager.Testbed.psd1')
+
+$methods = [ordered]@{ vmcompose = '`vmcompose upgrade`'; dump = 'dump and restore'; link = '`pg_upgrade --link`' }
+$machine = New-DockerHost "compose-$PID" -Tag 15, 18 -Program (Join-Path $Artifacts 'vmproxy/vmrecipe')
+try {
+    '| method | data (MB) | whole job (s) | longest time without a write (s) | pauses (s) |'
+    '| --- | --- | --- | --- | --- |'
+    foreach ($size in $Scale -split ',') {
+        foreach ($method in $methods.Keys) {
+            $variables = @{ SCALE = $size; METHOD = $method; NEWER = Split-Path (Get-ProgramFolder postgresql 2.0) }
+            $megabytes, $job, $wait, $pauses = (Invoke-HostScript $machine "$PSScriptRoot/compose.sh" $variables) -split ' '
+            '| {0} | {1:N0} | {2:N0} | {3:N1} | {4} |' -f $methods[$method], [int]$megabytes, [double]$job, [double]$wait,
+                (($pauses -split ',' -ne '' | ForEach-Object { '{0:N1}' -f [double]$_ }) -join ' and ')
+        }
+    }
+}
+finally { Remove-VmTestbed "compose-$PID" }
