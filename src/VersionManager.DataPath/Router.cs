@@ -231,8 +231,11 @@ public sealed class Router : IAsyncDisposable
             return;
         _stopped = true;
         _options.Authentication.Joined -= AskOlder;
-        await _context.Stopping.CancelAsync();
+        // A peer relays its new connections as soon as its offload session closes. It retries one that is refused here, but
+        // cannot retry one that is accepted and then reset.
         await _tcp.StopAsync();
+        await _context.Stopping.CancelAsync();
+        _tcp.Dispose();
         if (_udp is not null)
         {
             await _udp.StopAsync();

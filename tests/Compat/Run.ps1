@@ -60,7 +60,7 @@ function Update-Fleet {
         # The duration of the load on the mixed fleet, not a wait for anything.
         Start-Sleep -Seconds $MixedSeconds
         Wait-Load $Run
-        # A daemon that stops resets its relayed connections, and relays new ones for a moment after its offload sessions end.
+        # A daemon up to 0.5.0 relays new connections for a moment after its offload sessions end, and then resets them.
         if ((Measure-DemoClient -Demo $Run.Loads.tcp -Kind failure) -eq $failed + 1) { $Run.ResetLookups += $failed }
         Wait-Offload $Run
         Assert-SameGuest -Run $Run -Expected $guests
@@ -75,6 +75,11 @@ function Update-Fleet {
         if ($node -eq $Run.VmNodes[-2]) { Switch-Cluster -Run $Run -Coordinator $Run.VmNodes[-1] }
         if ($node -eq $Run.VmNodes[-1] -and $Run.HasModule) { Switch-Cluster -Run $Run -Coordinator $node }
     }
+    # Stop-Lookup accepts no failure of this restart.
+    $null = $Run.VmNodes[0] | Install-VmNode -DaemonPath (Get-DemoArtifact -Demo $Run -Path 'vmproxy/vmproxy') -Force
+    Wait-Load $Run
+    Wait-Offload $Run
+    Assert-SameGuest -Run $Run -Expected $guests
     $null = Assert-Written $Run
     foreach ($name in 'redis', 'notes') { Set-WorkloadStage -Demo $Run.Loads[$name] -Name 'new daemons' }
     Assert-Healthy $Run

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
+using System.Net.NetworkInformation;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
@@ -284,7 +285,7 @@ internal static class Program
         }
 
         public PeerAnswer Check(PeerRequest request) =>
-            request.Purpose == "greet" ? StreamStatus.Accepted : StreamStatus.NoSuchVersion;
+            request.Purpose is "greet" or "stay" ? StreamStatus.Accepted : StreamStatus.NoSuchVersion;
 
         public async Task HandleAsync(PeerStream stream, PeerRequest request, CancellationToken cancellation)
         {
@@ -293,7 +294,16 @@ internal static class Program
                 cancellation
             );
             await stream.EndSendingAsync();
+            // The router cancels this stream together with its offload sessions.
+            if (request.Purpose == "stay")
+            {
+                cancellation.Register(() => Say($"cancelled listening={IsListening()}"));
+                Say("staying");
+            }
         }
+
+        private static bool IsListening() =>
+            IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(each => each.Port == WellKnown.OverlayPort);
 
         IReadOnlyList<VersionPort> IVersionPortStore.Load() =>
             File.Exists(PortsFile) ? [.. File.ReadLines(PortsFile).Select(ParsePort)] : [];

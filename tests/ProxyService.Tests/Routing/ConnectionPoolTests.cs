@@ -62,6 +62,24 @@ public sealed class ConnectionsAheadTests(RoutedNetwork network)
             stream.Dispose();
     }
 
+    [Fact]
+    public async Task Stop_OfADaemon_ClosesItsPortBeforeItsSessions()
+    {
+        await network.A.Router.DoAsync($"connect {network.B.Address} stay");
+        await network.B.Router.HeardAsync("staying");
+        try
+        {
+            network.B.Router.Stop();
+
+            await network.B.Router.HeardAsync("cancelled listening=False");
+        }
+        finally
+        {
+            network.B.Restart();
+            await network.B.Router.DoAsync("start " + network.B.Table("1.0", "1.0", "2.0"));
+        }
+    }
+
     private int Connections() => Established(network.A, "dport").Length;
 
     private int Unread() => Established(network.B, "sport").Count(line => !line.StartsWith('0'));

@@ -85,6 +85,9 @@ internal sealed class RouterProcess : IDisposable
         }
     }
 
+    /// <summary>Ends the router's input, so that it stops in order.</summary>
+    public void Stop() => _process.StandardInput.Close();
+
     /// <summary>kill -9.</summary>
     public void Kill()
     {

@@ -5,7 +5,7 @@ using VersionManager.Kernel.Native;
 namespace VersionManager.DataPath.Routing.Tcp;
 
 /// <summary>The event loops and listening sockets that relay TCP connections.</summary>
-internal sealed class TcpRelay
+internal sealed class TcpRelay : IDisposable
 {
     private const uint Loopback = 0x7F000001;
 
@@ -80,9 +80,11 @@ internal sealed class TcpRelay
         foreach (TcpLoop loop in _loops)
             await loop.StopAsync();
         _ip6Clients.Close();
-        _loops.ForEach(loop => loop.Dispose());
         _listeners.ForEach(listener => LibC.Close(listener));
     }
+
+    /// <summary>Frees the loops after <see cref="StopAsync"/>.</summary>
+    public void Dispose() => _loops.ForEach(loop => loop.Dispose());
 
     private int Kept(int listener)
     {
