@@ -17,7 +17,7 @@ internal static class ComposeParsers
         string[] lines = text.Split('\n');
         _ = (UpgradeDecision.GuessImage(text, 18, 15), Status.Describe(lines));
         string hosts = HoldPlan.WithoutPins(text, "tag") + "\n";
-        if (HoldPlan.WithoutPins(hosts + HoldPlan.Pins(new("n", ["10.0.0.2"], lines, false), "tag"), "tag") != hosts)
+        if (HoldPlan.WithoutPins(hosts + HoldPlan.Pins(new("n", ["10.0.0.2"], lines, false), "tag", []), "tag") != hosts)
             throw new InvalidOperationException("A pinned name has changed the other lines.");
         foreach (
             Action<string[]> parse in (Action<string[]>[])

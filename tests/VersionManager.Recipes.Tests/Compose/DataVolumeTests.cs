@@ -103,6 +103,23 @@ public sealed class DataVolumeTests : IDisposable
         Assert.Equal(to, Assert.Single(new VolumeAccess(_layout).FindData()).Place);
     }
 
+    [Theory]
+    [MemberData(nameof(Places))]
+    public void HasActiveData_InEachStep_UnlessTheVolumeWasEmptied(string from, string to)
+    {
+        (DataVolume volume, Journal journal) = Prepare(from, to);
+        bool HasData(Step step) => new DataVolume(_layout, journal with { Step = step }).HasActiveData();
+
+        Assert.True(HasData(Step.Configuring));
+        volume.CloseSource();
+        Assert.True(HasData(Step.Copying) && HasData(Step.Switching));
+        volume.Exchange();
+        Assert.True(HasData(Step.Switching) && HasData(Step.Following));
+        Directory.Delete(_layout.Root, recursive: true);
+        Directory.CreateDirectory(_layout.Root);
+        Assert.DoesNotContain(Enum.GetValues<Step>(), HasData);
+    }
+
     [Fact]
     public void Access_FollowsNoLink()
     {

@@ -9,11 +9,18 @@ public sealed class HoldPlanTests
     public void Pins_TakeOnlyHostNames_AndComeOffWithoutATrace()
     {
         const string Hosts = "127.0.0.1\tlocalhost\n";
-        string pins = HoldPlan.Pins(new("n", ["10.0.0.2"], ["db", "x\n10.6.6.6 bank", "shop-db-1"], false), "tag");
+        string pins = HoldPlan.Pins(new("n", ["10.0.0.2"], ["db", "x\n10.6.6.6 bank", "shop-db-1"], false), "tag", []);
 
         Assert.Equal("10.0.0.2\tdb shop-db-1 # tag\n", pins);
         Assert.Equal(Hosts, HoldPlan.WithoutPins(Hosts + pins, "tag"));
     }
+
+    [Fact]
+    public void Pins_LeaveOutANameThatAnotherContainerHas() =>
+        Assert.Equal(
+            "10.0.0.2\tshop-db-1 # tag\n",
+            HoldPlan.Pins(new("n", ["10.0.0.2"], ["db", "shop-db-1"], false), "tag", ["DB"])
+        );
 
     [Theory]
     [InlineData("10.0.0.2", "10.0.0.1 10.0.0.2 10.0.0.3", 0)]

@@ -54,9 +54,29 @@ public sealed class ServiceTests
     [InlineData("postgres -c wal_level=replica", "sets wal_level")]
     [InlineData("postgres --config-file=/etc/pg.conf", "sets config_file")]
     [InlineData("-cDATA_DIRECTORY=/x", "sets data_directory")]
+    [InlineData("-c default_transaction_read_only=off", "sets default_transaction_read_only")]
+    [InlineData("--synchronous-standby-names=", "sets synchronous_standby_names")]
     [InlineData("postgres -k /tmp", "sets unix_socket_directories")]
     public void Arguments_ThatOverrideTheUpgrades_AreRefused(string command, string reason) =>
         AssertRefused(reason, () => ServiceDecision.Arguments(command.Split(' ')));
+
+    [Theory]
+    [InlineData(""" "ipc": "host", """, "")]
+    [InlineData("", """{ "type": "bind", "source": "/dev/shm", "target": "/dev/shm/" },""")]
+    public void SharedMemory_OfAnotherContainer_IsRefused(string more, string mount) =>
+        AssertRefused("shares /dev/shm", () => ServiceDecision.RequireSupported(Samples.Service(Data, more, mount)));
+
+    [Fact]
+    public void AsynchronousCommit_IsRefused_OnlyWithASharedSocket()
+    {
+        string[] arguments = ["-c", "synchronous_commit=off"];
+
+        ServiceDecision.RequireFencedSocket(arguments, [new("tmpfs", "", "/run/postgresql")]);
+        AssertRefused(
+            "shares its socket",
+            () => ServiceDecision.RequireFencedSocket(arguments, [new("volume", "s", "/var/run/postgresql")])
+        );
+    }
 
     [Fact]
     public void Replicas_AreRefused() =>

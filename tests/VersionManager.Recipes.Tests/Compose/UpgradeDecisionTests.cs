@@ -20,23 +20,27 @@ public sealed class UpgradeDecisionTests
     public void GuessImage_ReplacesTheMajorVersion(string image, string older) =>
         Assert.Equal(older, UpgradeDecision.GuessImage(image, 18, 15));
 
-    [Fact]
-    public void ChooseImage_TakesTheOneWithTheDatasOwner()
+    [Theory]
+    [InlineData("/usr/local/bin", "postgres:15-alpine")]
+    [InlineData("/bin", "postgres:15")]
+    [InlineData("/opt/other/bin", null)]
+    [InlineData(null, null)]
+    public void ChooseImage_TakesTheOneWhoseProgramHasRunTheData(string? bin, string? image)
     {
-        Release alpine = Release(15, libraries: "musl", user: 70) with { Image = "postgres:15-alpine" };
+        Release alpine = Release(15) with { Image = "postgres:15-alpine", Facts = new(15, "musl", "/usr/local/bin", 70, 70) };
 
-        Assert.Same(alpine, UpgradeDecision.ChooseImage([Release(15), alpine], new("", 15, 70), "postgres:15"));
+        Assert.Equal(image, UpgradeDecision.ChooseImage([Release(15), alpine], new("", 15, bin), "postgres:15")?.Image);
     }
 
     [Fact]
     public void ChooseImage_BetweenDebianReleases_DoesNotGuess() =>
         Assert.Null(
-            UpgradeDecision.ChooseImage([Release(15), Release(15, libraries: "glibc 2.41")], new("", 15, 999), "postgres:15")
+            UpgradeDecision.ChooseImage([Release(15), Release(15, libraries: "glibc 2.41")], new("", 15, "/bin"), "postgres:15")
         );
 
     [Fact]
     public void ChooseData_WithTwoDirectories_IsRefused() =>
-        AssertRefused("several", () => UpgradeDecision.ChooseData([new("", 15, 999), new("18/docker", 18, 999)], "v"));
+        AssertRefused("several", () => UpgradeDecision.ChooseData([new("", 15, null), new("18/docker", 18, null)], "v"));
 
     [Fact]
     public void Plan_ForAMinorUpdate_CopiesNothing() =>

@@ -53,7 +53,9 @@ internal sealed class Agent(Hook start)
         var access = new VolumeAccess(_layout);
         ImageFacts owner = journal.Active.Facts;
         access.RequireNoLinks(journal);
-        if (command is not (AgentCommand.CheckPlaces or AgentCommand.ReadActiveStart or AgentCommand.ReadInactiveStart))
+        if (command == AgentCommand.CheckActiveData)
+            return new() { HasData = new DataVolume(_layout, journal).HasActiveData() };
+        if (command >= AgentCommand.GrantAccess)
             access.Grant(journal, owner);
         AgentResponse response = new();
         VolumeAccess.AsOwner(owner, () => response = ChangeData(command, journal));

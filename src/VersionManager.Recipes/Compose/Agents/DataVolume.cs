@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using VersionManager.Recipes.Compose.Plans;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Compose.Agents;
@@ -31,6 +32,15 @@ internal sealed class DataVolume(VolumeLayout layout, Journal journal)
 
     private string TargetPlace => layout.Served(journal.Target);
 
+    // With the older image and the newer mount, Docker would put an empty volume here. It cannot mount one on a file.
+    private string InnerMount => Path.Join(layout.Root, "data");
+
+    private bool HasMovedMount =>
+        journal is { Older: { Mount: "/var/lib/postgresql/data", Place: "" }, Newer.Mount: "/var/lib/postgresql" }
+        && !journal.Newer.Place.IsAtOrBelow("data");
+
+    public static bool IsTombstone(string file) => ReadStart(file) == Tombstone;
+
     /// <summary>Whether an entry of a data directory is neither configuration nor an operator's file.</summary>
     public static bool IsServerEntry(string name) =>
         ServerEntries.Contains(name) || name.StartsWith(".s.PGSQL.", StringComparison.Ordinal);
@@ -38,6 +48,12 @@ internal sealed class DataVolume(VolumeLayout layout, Journal journal)
     /// <summary>Returns 0 for a tombstone, or if there is no data.</summary>
     public static int MajorOf(string data) =>
         int.TryParse(ReadStart(Path.Join(data, VersionFile)).Trim().Split('.')[0], out int major) ? major : 0;
+
+    /// <summary>The folder of the program that has last started on a data directory.</summary>
+    public static string? LastBin(string data) =>
+        ReadStart(Path.Join(data, "postmaster.opts")).Split(' ', '\n')[0] is ['/', ..] program
+            ? Path.GetDirectoryName(program)
+            : null;
 
     /// <summary>When the server of a data directory started, if its lock file says that it accepts connections.</summary>
     public static long? ReadySince(string data) =>
@@ -47,15 +63,31 @@ internal sealed class DataVolume(VolumeLayout layout, Journal journal)
             ? seconds
             : null;
 
+    /// <summary>False if the volume has been replaced or restored since the journal was written.</summary>
+    public bool HasActiveData()
+    {
+        string place = layout.Served(journal.Active);
+        bool isMoving = journal.Step == Plans.Step.Switching;
+        return HasTombstone(place)
+            ? isMoving || Directory.Exists(Path.Join(place, "global"))
+            : MajorOf(place) == journal.Active.Facts.Major || (isMoving && MajorOf(layout.Aside(journal.Target)) > 0);
+    }
+
     public void RequireFreeTargetPlace()
     {
         if (TargetPlace != SourcePlace && Names(TargetPlace).FirstOrDefault(name => name is "base" or "global") is string name)
             throw new HookException($"/{journal.Target.Place} in the volume already has a folder {name}. Move that data away.");
     }
 
-    /// <summary>Keeps a start with the new file from creating an empty database at the target's place.</summary>
+    /// <summary>Keeps a start with the new file, or with half of it, from creating an empty database.</summary>
     public void ReserveTargetPlace()
     {
+        if (HasMovedMount && !File.Exists(InnerMount) && Names(InnerMount) is [])
+        {
+            if (Directory.Exists(InnerMount))
+                Directory.Delete(InnerMount);
+            Files.Replace(InnerMount, Tombstone);
+        }
         if (TargetPlace == SourcePlace)
             return;
         RequireFreeTargetPlace();
@@ -141,7 +173,7 @@ internal sealed class DataVolume(VolumeLayout layout, Journal journal)
     private static string[] Names(string folder) =>
         Directory.Exists(folder) ? [.. new DirectoryInfo(folder).EnumerateFileSystemInfos().Select(entry => entry.Name)] : [];
 
-    private static bool HasTombstone(string place) => ReadStart(Path.Join(place, VersionFile)) == Tombstone;
+    private static bool HasTombstone(string place) => IsTombstone(Path.Join(place, VersionFile));
 
     private static void WriteVersion(string data, Release release) =>
         Files.Replace(Path.Join(data, VersionFile), $"{release.Facts.Major}\n");
@@ -180,6 +212,8 @@ internal sealed class DataVolume(VolumeLayout layout, Journal journal)
     {
         if (HasTombstone(formerPlace))
             File.Delete(Path.Join(formerPlace, VersionFile));
+        if (IsTombstone(InnerMount))
+            File.Delete(InnerMount);
         foreach (string name in Names(layout.Work))
             Files.DeleteFolder(Path.Join(layout.Work, name));
     }

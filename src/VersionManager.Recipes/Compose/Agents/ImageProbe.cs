@@ -12,15 +12,26 @@ internal static partial class ImageProbe
 {
     public static ImageFacts Run()
     {
-        string server = Host.Locate("postgres") ?? throw new HookException("It has no postgres on its PATH.");
+        string server =
+            Host.Locate("postgres")
+            ?? throw new HookException("It has no postgres on its PATH, and other databases are not supported.");
         Match version = ServerVersion().Match(Host.Run(server, "--version"));
         if (!version.Success)
             throw new HookException($"{server} is not PostgreSQL.");
         FileStatus process = FileStatus.Of("/proc/self")!;
         (uint user, uint group) = process.Owner == 0 ? FindAccount() : (process.Owner, process.Group);
         int major = int.Parse(version.Groups[1].Value, CultureInfo.InvariantCulture);
-        return new(major, DescribeLibraries(server), Path.GetDirectoryName(server)!, user, group);
+        return new(major, DescribeLibraries(server), Path.GetDirectoryName(Libc.Resolve(server))!, user, group)
+        {
+            OtherGroups = [.. FindGroups()],
+        };
     }
+
+    private static IEnumerable<uint> FindGroups() =>
+        from line in Files.ReadOrEmpty("/etc/group").Split('\n')
+        let fields = line.Split(':')
+        where fields is [_, _, _, string members] && members.Split(',').Contains("postgres")
+        select uint.Parse(fields[2], CultureInfo.InvariantCulture);
 
     // An entry point that starts as root changes to this account.
     private static (uint User, uint Group) FindAccount() =>

@@ -89,7 +89,7 @@ internal static class ServerConfiguration
             return false;
         if (entry.LinkTarget is not null)
             return true;
-        if (!Libc.IsReadable(entry.FullName))
+        if (!Libc.IsReadable(entry.FullName) || DataVolume.IsTombstone(entry.FullName))
             return false;
         if (entry is FileInfo file)
             return file.Length <= LargestCarried && FileStatus.Of(file.FullName)?.IsFile == true;

@@ -74,11 +74,11 @@ internal sealed partial class VolumeAccess(VolumeLayout layout)
     private IEnumerable<FoundData> Search(string folder, int depth)
     {
         if (
-            Status($"{folder}/PG_VERSION") is { IsFile: true } file
+            Status($"{folder}/PG_VERSION") is { IsFile: true }
             && Status($"{folder}/global")?.IsFolder == true
             && DataVolume.MajorOf(folder) is > 0 and int major
         )
-            yield return new(folder[layout.Root.Length..].TrimStart('/'), major, file.Owner);
+            yield return new(folder[layout.Root.Length..].TrimStart('/'), major, DataVolume.LastBin(folder));
         foreach (string inner in depth > 0 ? Subfolders(folder) : [])
         {
             string name = Path.GetFileName(inner);

@@ -49,14 +49,16 @@ internal sealed class ClientHold(Engine engine, string key)
     {
         List<string> warnings = [];
         Task cached = Task.CompletedTask;
+        Container[] others = [.. engine.FindAll("status=running").Where(each => each.Id != server.Id)];
         foreach (Endpoint endpoint in server.Endpoints)
         {
-            foreach (Container client in engine.FindAll($"network={endpoint.Network}", "status=running"))
+            foreach (Container client in others.Where(each => each.IsIn(endpoint.Network)))
             {
-                if (
-                    client.Id != server.Id
-                    && EditHosts(client, text => $"{text.TrimEnd('\n')}\n{HoldPlan.Pins(endpoint, _table)}")
-                )
+                IEnumerable<string> taken = others
+                    .SelectMany(each => each.Endpoints)
+                    .Where(each => client.IsIn(each.Network))
+                    .SelectMany(each => each.Names);
+                if (EditHosts(client, text => $"{text.TrimEnd('\n')}\n{HoldPlan.Pins(endpoint, _table, taken)}"))
                     cached = Task.Delay(HostsCache);
             }
             JsonNode network = engine.Inspect("network", endpoint.Network)!;

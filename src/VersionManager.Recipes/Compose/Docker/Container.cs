@@ -40,6 +40,8 @@ internal sealed class Container(JsonNode node)
 
     public bool UsesHostNetwork => (string?)node["HostConfig"]!["NetworkMode"] == "host";
 
+    public string Ipc => (string?)node["HostConfig"]!["IpcMode"] ?? "";
+
     public string[] ComposeFiles =>
         ((string?)node["Config"]!["Labels"]?["com.docker.compose.project.config_files"] ?? "").Split(',');
 
@@ -68,6 +70,8 @@ internal sealed class Container(JsonNode node)
     public IEnumerable<(string Address, int Port)> Published(int port) =>
         from binding in node["NetworkSettings"]!["Ports"]?[$"{port}/tcp"] as JsonArray ?? []
         select ((string)binding["HostIp"]!, int.Parse((string)binding["HostPort"]!, CultureInfo.InvariantCulture));
+
+    public bool IsIn(string network) => Endpoints.Any(each => each.Network == network);
 
     public string? Variable(string name) => Variable(node, name);
 

@@ -41,9 +41,15 @@ internal static partial class HoldPlan
     }
 
     /// <summary>Lines of /etc/hosts, because Docker's DNS forgets a stopped container.</summary>
-    public static string Pins(Endpoint endpoint, string tag)
+    /// <param name="endpoint">The server in one of the client's networks.</param>
+    /// <param name="tag">Marks the lines.</param>
+    /// <param name="taken">The names of the client's other neighbours. Another project may also have a service db.</param>
+    public static string Pins(Endpoint endpoint, string tag, IEnumerable<string> taken)
     {
-        string names = string.Join(' ', endpoint.Names.Where(name => HostName().IsMatch(name)));
+        string names = string.Join(
+            ' ',
+            endpoint.Names.Except(taken, StringComparer.OrdinalIgnoreCase).Where(name => HostName().IsMatch(name))
+        );
         return string.Concat(endpoint.Addresses.Select(address => $"{address}\t{names} # {tag}\n"));
     }
 

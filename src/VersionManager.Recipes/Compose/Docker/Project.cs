@@ -9,6 +9,7 @@ namespace VersionManager.Recipes.Compose.Docker;
 internal sealed class Project
 {
     private static readonly string[] Up = ["up", "--detach", "--no-deps", "--no-build", "--pull=never"];
+    private static readonly string[] Config = ["config", "--format=json"];
 
     private readonly Engine _engine;
     private readonly Tool _compose;
@@ -41,11 +42,16 @@ internal sealed class Project
             "label=com.docker.compose.oneoff=False"
         );
 
-    /// <summary>With -f, Compose reads no compose.override.yaml. Returns the files of a container that were not given.</summary>
+    /// <summary>The files of a container that Compose does not read now. With -f, it skips compose.override.yaml.</summary>
     public IEnumerable<string> OmittedFiles(Container container)
     {
         string[] given = [.. _options.Skip(1).Where((_, index) => _options[index] is "-f" or "--file").Select(Path.GetFullPath)];
-        return given is [] ? [] : container.ComposeFiles.Where(File.Exists).Except(given);
+        string[] files = [.. container.ComposeFiles.Where(File.Exists)];
+        if (given is not [] || files.Length < 2)
+            return given is [] ? [] : files.Except(given);
+        // Compose does not say which files it has found, so their results are compared.
+        string? model = _compose.With([.. _options, .. files.Select(file => $"--file={file}"), .. Config]).TryText();
+        return model is null || Service.Choose(model, Service.Name).IsSame(Service) ? [] : files[1..];
     }
 
     public void FetchImage() => _compose.With([.. _options, Service.IsBuilt ? "build" : "pull", "--", Service.Name]).Run();
@@ -64,5 +70,5 @@ internal sealed class Project
     private static bool IsRecent(Tool compose) =>
         int.TryParse(compose.With("version", "--short").TryText()?.TrimStart('v').Split('.')[0], out int major) && major >= 2;
 
-    private Service Read(string? name) => Service.Choose(_compose.With([.. _options, "config", "--format=json"]).Text(), name);
+    private Service Read(string? name) => Service.Choose(_compose.With([.. _options, .. Config]).Text(), name);
 }

@@ -36,6 +36,7 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
         DataLocation location = ServiceDecision.Locate(_service, data, VolumesOf(image));
         (string kind, string volume, string mount, _) = location.Volume;
         string[] arguments = ServiceDecision.Arguments(_service.Command ?? Container.Texts(image["Config"]!["Cmd"]));
+        ServiceDecision.RequireFencedSocket(arguments, _service.Mounts);
         // Docker would create a missing volume.
         if (kind == "bind" ? !Directory.Exists(volume) : engine.Inspect("volume", volume) is null)
             throw new HookException(
@@ -53,10 +54,13 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
         foreach (Container other in engine.FindAll("status=running").Where(each => !own.Contains(each.Id)))
         {
             bool sharesData = other.Mounts.Select(mount => Resolve(mount.Source)).Any(path => path.IsAtOrBelow(real));
-            if (sharesData && engine.Docker("top", other.Id, "-o", "pid,comm").TryText()?.Contains(" postgres") == true)
+            if (!sharesData)
+                continue;
+            if (engine.Docker("top", other.Id, "-o", "pid,comm").TryText()?.Contains(" postgres") == true)
                 throw new HookException(
                     $"{other.Name} also runs PostgreSQL with {volume}. If it is this service, pass its project with -p."
                 );
+            terminal.Warn($"{other.Name} mounts {volume}, where the server has a socket until the upgrade is finished.");
         }
     }
 
@@ -76,31 +80,27 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
 
         AgentProcess volume = sidecars.VolumeAgent(goal.Release.ImageId, goal.Volume);
         FoundData data = UpgradeDecision.ChooseData(volume.Call(AgentCommand.FindData).Data!, goal.Volume);
-        if (used?.Source == goal.Volume && Path.Join(used.Target, data.Place) == path)
+        bool hasRunWanted = container?.ImageId == goal.Release.ImageId;
+        // After 'up -d' with the new image, --from knows better than the container.
+        if (used?.Source == goal.Volume && Path.Join(used.Target, data.Place) == path && !(hasRunWanted && stated is not null))
         {
-            ImageFacts facts = Probe(container!.Image, container.ImageId, container.User);
-            if (facts.Major == data.Major)
-                return new(
-                    container.Image,
-                    container.ImageId,
-                    facts,
-                    used.Target,
-                    data.Place,
-                    ServiceDecision.Arguments(container.Command)
-                );
+            if (Describe(container!, used.Target, data) is { } running)
+                return running;
         }
         if (stated is not null)
             return Describe(Pull(stated), goal, data) ?? throw new HookException($"{stated} is not PostgreSQL {data.Major}.");
-        // Nothing records which C library has sorted this data.
-        if (data.Major == goal.Release.Facts.Major)
-            return goal.Release with { Place = data.Place };
 
         string guess = UpgradeDecision.GuessImage(goal.Release.Image, goal.Release.Facts.Major, data.Major);
-        Release[] candidates = [.. ListImages(guess).Select(image => Describe(image, goal, data)).OfType<Release>()];
+        // Within a major version, only the path can show that another C library has sorted the data.
+        Release[] candidates =
+            data.Major == goal.Release.Facts.Major
+                ? [goal.Release with { Place = data.Place }]
+                : [.. ListImages(guess).Select(image => Describe(image, goal, data)).OfType<Release>()];
         return UpgradeDecision.ChooseImage(candidates, data, guess)
             ?? throw new HookException(
-                $"The data is from PostgreSQL {data.Major}, whose container is gone. Name the image that it had, with the same "
-                    + $"Alpine or Debian release, as in --from {guess}."
+                $"The data is from PostgreSQL {data.Major}, whose container or image is gone. "
+                    + "Name the image that it had, with the same Alpine or Debian release, as in "
+                    + $"--from {(guess == goal.Release.Image ? "IMAGE" : guess)}."
             );
     }
 
@@ -115,7 +115,7 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
         }
         catch (HookException error)
         {
-            throw new HookException($"vmcompose upgrades only PostgreSQL, and cannot use {name}. {error.Message}");
+            throw new HookException($"vmcompose cannot run PostgreSQL from {name}. {error.Message}");
         }
     }
 
@@ -134,6 +134,20 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
             .Select(line => line.Split(' '))
             // An image that was pulled by its digest has no tag.
             .Select(words => words[0].EndsWith(":<none>", StringComparison.Ordinal) ? words[1] : words[0]);
+
+    // Returns null for another major version, or if the container's image has been deleted.
+    private Release? Describe(Container container, string mount, FoundData data)
+    {
+        if (engine.Inspect("image", container.ImageId) is null)
+            return null;
+        ImageFacts facts = Probe(container.Image, container.ImageId, container.User);
+        if (facts.Major != data.Major)
+            return null;
+        string[] arguments = ServiceDecision.Arguments(container.Command);
+        ServiceDecision.RequirePrivateMemory(container.Name, container.Ipc, container.Mounts);
+        ServiceDecision.RequireFencedSocket(arguments, container.Mounts);
+        return new(container.Image, container.ImageId, facts, mount, data.Place, arguments);
+    }
 
     // Returns null for an image of another major version.
     private Release? Describe(string name, Goal goal, FoundData data)

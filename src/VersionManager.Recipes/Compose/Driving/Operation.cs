@@ -67,6 +67,13 @@ internal sealed class Operation
     public Journal? Recover()
     {
         Journal? journal = _workspace.Load();
+        if (journal is not null && _servers.ChangeVolume(AgentCommand.CheckActiveData, journal).HasData != true)
+        {
+            throw new HookException(
+                $"{journal.Volume} no longer has the data of {journal.Active.Image}. If you have replaced it, abandon the upgrade: "
+                    + $"docker rm -f {_sidecars.ServerName} {_sidecars.WatchName}; rm -r {Quote(_workspace.Folder)}"
+            );
+        }
         if (journal is null or { Step: Step.Following })
             return journal;
         string verb = journal.Step < Step.Switching ? "reverts" : "completes";
@@ -157,6 +164,8 @@ internal sealed class Operation
             throw new HookException($"Change the Compose file first. {_goal.Change}");
         string next = _service.IsBuilt ? " If you have changed its Dockerfile, run 'docker compose build' first." : "";
         _terminal.Say($"{Describe(_goal.Release)} can run the data as it is, so there is nothing to copy.{next}");
+        if (following is null && _arguments.From is null)
+            _terminal.Say("If another Alpine or Debian release has made the data, name its image with --from.");
         if (following is not null && !_arguments.IsDryRun)
             _upgrade.KeepFollowing(following);
         Report(null, _goal.Release);

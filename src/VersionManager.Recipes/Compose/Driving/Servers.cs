@@ -32,18 +32,17 @@ internal sealed class Servers(Engine engine, Project project, Sidecars sidecars,
     {
         bool isInFile = goal.Change is null && UpgradeDecision.Describes(goal.Release, journal.Active);
         Container? container = Find(journal.Active) ?? (isInFile ? Find(goal.Release) : null);
-        if (container is null)
-        {
-            if (isInFile)
-                project.Start();
-            else
-                project.Start(journal.Active, journal.Volume);
-        }
-        else if (!container.IsRunning)
+        if (container is not { IsRunning: true })
         {
             // Docker may be waiting to restart it.
-            engine.Stop(container);
-            engine.Run("start", container.Id);
+            if (container is not null)
+                engine.Stop(container);
+            if (isInFile)
+                project.Start();
+            else if (container is null)
+                project.Start(journal.Active, journal.Volume);
+            else
+                engine.Run("start", container.Id);
         }
         container = project.Containers().FirstOrDefault() ?? throw new HookException($"{project.Service.Name} was removed.");
         AwaitReady(container, AgentCommand.ReadActiveStart, journal);

@@ -71,6 +71,10 @@ internal sealed class Sidecars(Engine engine, Service service, Workspace workspa
             $"--name={ServerName}",
             "--stop-signal=SIGINT",
             "--shm-size=1g",
+            // The server may listen on the service's own address, and read its TLS key as a member of ssl-cert.
+            "--sysctl=net.ipv4.ip_nonlocal_bind=1",
+            .. release.Facts.OtherGroups.Select(group => $"--group-add={group}"),
+            .. service.AddedGroups.Select(group => $"--group-add={group}"),
             $"--entrypoint={release.Facts.Bin}/postgres",
         ];
         // Its socket must not replace one that the service shares, and it has no network for an archive.

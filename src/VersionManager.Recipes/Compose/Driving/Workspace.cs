@@ -32,7 +32,7 @@ internal sealed class Workspace(string key)
             $"{ProgramMount}/{Programs}/vmrecipe",
         ];
 
-    private string Folder => Path.Join(Root, key);
+    public string Folder => Path.Join(Root, key);
 
     private string JournalFile => Path.Join(Folder, "journal.json");
 

@@ -6,8 +6,8 @@ namespace VersionManager.Recipes.Compose.Plans;
 /// <summary>A data directory in the volume.</summary>
 /// <param name="Place">As in <see cref="Release"/>.</param>
 /// <param name="Major">The version that made it.</param>
-/// <param name="Owner">The user id of its files.</param>
-internal sealed record FoundData(string Place, int Major, uint Owner);
+/// <param name="Bin">The folder of the program that has last run it; null if that is unknown.</param>
+internal sealed record FoundData(string Place, int Major, string? Bin);
 
 /// <summary>One line of an agent's input.</summary>
 /// <param name="Command">What to do.</param>
@@ -30,6 +30,8 @@ internal sealed record AgentResponse
     /// <summary>When a server that accepts connections started, in seconds since 1970.</summary>
     public long? ReadySince { get; init; }
 
+    public bool? HasData { get; init; }
+
     public bool? Follows { get; init; }
 
     /// <summary>Paths inside the volume.</summary>
@@ -43,10 +45,13 @@ internal enum AgentCommand
     // Root in a container that has only the volume runs these.
     FindData,
     CheckPlaces,
-    ReserveTargetPlace,
-    GrantAccess,
+    CheckActiveData,
     ReadActiveStart,
     ReadInactiveStart,
+
+    // It first gives the upgrade's folders to the server's account for these.
+    GrantAccess,
+    ReserveTargetPlace,
     Configure,
     CloseSource,
     ReopenSource,

@@ -8,7 +8,11 @@ namespace VersionManager.Recipes.Compose.Plans;
 /// <param name="Bin">The folder of PostgreSQL's programs.</param>
 /// <param name="User">The id of the user that the server runs as.</param>
 /// <param name="Group">The id of its group.</param>
-internal sealed record ImageFacts(int Major, string Libraries, string Bin, uint User, uint Group);
+internal sealed record ImageFacts(int Major, string Libraries, string Bin, uint User, uint Group)
+{
+    /// <summary>The supplementary groups of the user postgres.</summary>
+    public uint[] OtherGroups { get; init; } = [];
+}
 
 /// <summary>One version of the database service.</summary>
 /// <param name="Image">The image's name, for messages.</param>

@@ -45,6 +45,10 @@ internal sealed class Service
 
     public int Replicas => (int?)(_node["deploy"]?["replicas"] ?? _node["scale"]) ?? 1;
 
+    public IEnumerable<string> AddedGroups => Items("group_add").Select(group => Text(group)!);
+
+    public string Ipc => Text(_node["ipc"]) ?? "";
+
     public bool HasSubpath => Items("volumes").Any(volume => volume["volume"]?["subpath"] is not null);
 
     public Dictionary<string, string> Environment =>

@@ -12,8 +12,15 @@ internal sealed record DataLocation(Mount Volume, string Place, string? Change);
 /// <summary>Judges the service as the Compose file describes it.</summary>
 internal static class ServiceDecision
 {
-    // With these on the command line, the server would not read the upgrade's settings, or its data would be elsewhere.
-    private static readonly string[] Reserved = ["config_file", "data_directory", "unix_socket_directories"];
+    // On the command line, these would override the upgrade's settings or its fence, or put the data elsewhere.
+    private static readonly string[] Reserved =
+    [
+        "config_file",
+        "data_directory",
+        "unix_socket_directories",
+        "default_transaction_read_only",
+        "synchronous_standby_names",
+    ];
 
     public static void RequireSupported(Service service)
     {
@@ -25,6 +32,37 @@ internal static class ServiceDecision
             throw new HookException(
                 $"{guest} has network_mode service:{service.Name}, and would lose its network in the switch."
             );
+        RequirePrivateMemory(service.Name, service.Ipc, service.Mounts);
+    }
+
+    /// <summary>The fence is a file in /dev/shm. It must reach no other server, and must not survive a restart.</summary>
+    public static void RequirePrivateMemory(string name, string ipc, IEnumerable<Mount> mounts)
+    {
+        if (
+            ipc is not ("" or "private" or "shareable")
+            || mounts.Any(each => each is { Target: "/dev" or "/dev/shm", Kind: not "tmpfs" })
+        )
+        {
+            throw new HookException(
+                $"{name} shares /dev/shm, which vmcompose needs for itself. Replace its ipc or that volume with shm_size, and "
+                    + "apply that with the old image first."
+            );
+        }
+    }
+
+    /// <summary>Clients of a Unix socket are not held. Only the wait for a standby stops one that begins READ WRITE.</summary>
+    public static void RequireFencedSocket(string[] arguments, IEnumerable<Mount> mounts)
+    {
+        if (
+            Settings(arguments).Any(each => each is ("synchronous_commit", not "on"))
+            && mounts.Any(each => each is { Target: "/run/postgresql" or "/var/run/postgresql", Kind: not "tmpfs" })
+        )
+        {
+            throw new HookException(
+                "The service shares its socket, and its command sets synchronous_commit, so a write could be lost in the switch. "
+                    + "Move that setting to postgresql.conf, and apply that with the old image first."
+            );
+        }
     }
 
     /// <param name="service">The service.</param>
@@ -77,7 +115,7 @@ internal static class ServiceDecision
             if (Reserved.Contains(name) || (name == "wal_level" && value != "logical"))
             {
                 throw new HookException(
-                    $"The service's command sets {name}, which would override the settings for replication. Move it out of the "
+                    $"The service's command sets {name}, which would override the upgrade's settings. Move it out of the "
                         + "command, and apply that with the old image first."
                 );
             }

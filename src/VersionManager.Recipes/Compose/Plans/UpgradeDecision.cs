@@ -39,11 +39,10 @@ internal static class UpgradeDecision
     }
 
     /// <summary>Of the host's images with the data's major version, the one that has run it; null if that is unclear.</summary>
-    /// <remarks>Another C library would misread the indexes. Alpine and Debian differ in the server's user id.</remarks>
+    /// <remarks>Another C library would misread the indexes. Alpine and Debian differ in the server's path.</remarks>
     public static Release? ChooseImage(Release[] candidates, FoundData data, string guess)
     {
-        Release[] owners = [.. candidates.Where(each => each.Facts.User == data.Owner)];
-        Release[] likely = owners is [] ? candidates : owners;
+        Release[] likely = [.. candidates.Where(each => data.Bin is null || each.Facts.Bin == data.Bin)];
         if (likely.DistinctBy(each => each.Facts.Libraries).Count() != 1)
             return null;
         return likely.FirstOrDefault(each => each.Image == guess) ?? likely[0];

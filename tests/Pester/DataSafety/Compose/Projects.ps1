@@ -101,6 +101,35 @@ It 'upgrades to the layout of 18 after down, as another user, with a password on
     Invoke-Project 'find data ! -user 1234' | Should -BeNullOrEmpty
 }
 
+It 'keeps TLS with a key that the image shares through a group, and an address in listen_addresses' {
+    $null = Invoke-Project @'
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout key -out cert 2>&1; chmod 644 cert
+for major in 15 18; do
+    docker build -q -t postgres:tls$major -f - . <<END
+FROM postgres:$major
+COPY cert key /etc/
+RUN echo ssl-cert:x:101:postgres >>/etc/group; chown 0:101 /etc/key; chmod 640 /etc/key
+END
+done
+'@
+    $options = @{
+        Database = @'
+user: postgres
+command: -c ssl=on -c ssl_cert_file=/etc/cert -c ssl_key_file=/etc/key -c listen_addresses=127.0.0.1,172.30.0.9
+networks: { default: { ipv4_address: 172.30.0.9 } }
+'@
+        Rest     = 'networks: { default: { ipam: { config: [{ subnet: 172.30.0.0/24 }] } } }'
+    }
+    Write-Project tls15 @options
+    Start-Database
+    Write-Project tls18 -Mount /var/lib/postgresql @options
+
+    "$(Invoke-Upgrade 18)" | Should -Not -Match 'warning'
+
+    Invoke-Query 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()' | Should -Be 't'
+    Wait-Follower
+}
+
 It 'refuses a volume in which up -d has made an empty database' {
     Write-Project 15
     Start-Database
@@ -108,6 +137,37 @@ It 'refuses a volume in which up -d has made an empty database' {
     $null = Invoke-Project 'docker compose up -d --wait 2>&1'
 
     Invoke-Failing 'vmcompose upgrade --yes' | Should -Match '(?s)PostgreSQL 15 in /, PostgreSQL 18 in /18/docker.*1$'
+}
+
+It 'keeps the old image from starting an empty database in the new mount, and notices a replaced volume' {
+    Write-Project 15 -Volume ./data
+    Start-Database
+    Write-Project 18 -Volume ./data
+    $null = Invoke-Upgrade 18
+
+    Write-Project 15 -Volume ./data -Mount /var/lib/postgresql
+    Invoke-Failing 'docker compose up -d' | Should -Match '(?s)not a directory.*1$'
+    Write-Project 18 -Volume ./data
+    $null = Invoke-Upgrade 18
+
+    $null = Invoke-Project 'docker compose down 2>&1; mv data away; mkdir data'
+    Invoke-Failing 'vmcompose upgrade --yes' | Should -Match '(?s)no longer has the data of postgres:18.*1$'
+    Invoke-Project 'ls -A data' | Should -BeNullOrEmpty
+}
+
+It 'asks for the old image after down if Alpine has made the data, and warns of an omitted file' {
+    Write-Project 15-alpine
+    $null = Invoke-Project 'echo "services: { db: { shm_size: 1g } }" >more.yaml'
+    Start-Database
+    $null = Invoke-Project 'docker compose -f compose.yaml -f more.yaml up -d --wait 2>&1'
+    Write-Project 15
+    Invoke-Failing 'vmcompose upgrade --dry-run' | Should -Match 'also made from /root/shop/more.yaml'
+    $null = Invoke-Project 'docker compose down 2>&1'
+
+    Invoke-Failing 'vmcompose upgrade --yes' | Should -Match '(?s)is gone.*--from.*1$'
+    $null = Invoke-Upgrade 15 '--from postgres:15-alpine'
+
+    Get-FirstWord | Should -Not -BeExactly 'B'
 }
 
 It 'starts no second server under another project name, follows no link, and refuses a remote engine' {

@@ -4,7 +4,7 @@ BeforeAll {
     # The container "early" leaves a free address below the database's, which Docker would give to its successor.
     function Write-Shop([string] $Tag, [string] $Mount) {
         Write-Project $Tag -Mount $Mount -Database @'
-command: [postgres, -c, max_connections=150, -c, 'cluster_name=$$(touch /tmp/x) "a"']
+command: [postgres, -c, max_connections=150, -c, synchronous_commit=off, -c, 'cluster_name=$$(touch /tmp/x) "a"']
 read_only: true
 tmpfs: [/run/postgresql:uid=999]
 ports: ["127.0.0.1:15432:5432"]
