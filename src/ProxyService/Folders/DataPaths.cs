@@ -44,7 +44,7 @@ internal sealed class DataPaths(
             if (imports.DataOf(application) is not { } data || imports.IsHandingOver(application) || isPaused)
                 return;
             List<string> problems = [];
-            Try(problems, $"The data paths of '{application}' may be out of date.", () => Recover(data));
+            Try(problems, $"The data folders of '{application}' may be out of date.", () => Recover(data));
             if (traffic is { Active: { } version, NeedsOperator: false })
                 Assign(data, new(application, version), problems);
             _problems[application] = [.. problems];

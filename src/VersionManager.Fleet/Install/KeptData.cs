@@ -59,7 +59,7 @@ internal static class KeptData
         if ($"{current}" != version)
             return $"{kept} It may be stale, because {current} was active.";
         return hasUnit
-            ? $"{kept} It is the current data. To serve it, move it to the server's data path, and run that version's server on "
+            ? $"{kept} It is the current data. To serve it, move it to its original directory, and run that version's server on "
                 + "it, or on its subfolder 'data' if it has one. To use the imported unit, delete its file vmproxy.blocked "
                 + "and any configuration lines with 'VersionManager'. Settings that were changed since the import must be "
                 + "set again."

@@ -52,20 +52,20 @@ internal static partial class StartDecision
     );
 
     public static readonly Rule RestoredDataMissing = Rule.Refusal(
-        "The data path has no readable PG_VERSION, and the server does not start with an empty database.",
+        "The server's folder has no readable PG_VERSION, and the server does not start with an empty database.",
         "Restore a backup into that folder itself, and give its files to the server's user. "
             + "Only for a version that you have published again, delete /var/lib/postgresql-{record}."
     );
     public static readonly Rule RestoredOtherMajor = Rule.Refusal(
-        "The data path has data of PostgreSQL {found}, but this version is PostgreSQL {major}.",
+        "The server's folder has data of PostgreSQL {found}, but this version is PostgreSQL {major}.",
         "Restore a backup that was taken after the last switch, or start the other one elsewhere and load its dump."
     );
     public static readonly Rule RestoredBesideData = Rule.Refusal(
-        "The data path has a data directory both at its top level and in the subfolder 'data'.",
+        "The server's folder has a data directory both at its top level and in the subfolder 'data'.",
         "Move away the one that you do not want."
     );
     public static readonly Rule RecoveryFileMisplaced = Rule.Refusal(
-        "The server would ignore {file} at the top level of the data path.",
+        "The server would ignore {file} at the top level of its folder.",
         "Move its content into the subfolder 'data'."
     );
 
