@@ -17,6 +17,7 @@ public sealed class UpgradeDecisionTests
     [InlineData("pgvector/pgvector:0.8.18-pg18@sha256:00", "pgvector/pgvector:0.8.18-pg15")]
     [InlineData("host:5000/postgres", "host:5000/postgres:15")]
     [InlineData("postgres:latest", "postgres:15")]
+    [InlineData("postgres:alpine", "postgres:15-alpine")]
     public void GuessImage_ReplacesTheMajorVersion(string image, string older) =>
         Assert.Equal(older, UpgradeDecision.GuessImage(image, 18, 15));
 
@@ -45,6 +46,25 @@ public sealed class UpgradeDecisionTests
     [Fact]
     public void Plan_ForAMinorUpdate_CopiesNothing() =>
         Assert.Null(UpgradeDecision.Plan("1", "v", Release(15), Release(15) with { ImageId = "other" }));
+
+    [Theory]
+    [InlineData(18, "postgres:15")]
+    [InlineData(15, "sha256:15")]
+    public void Plan_ForATagThatHasMoved_NamesTheOldImageOtherwise(int major, string name)
+    {
+        Release wanted = Release(major, libraries: "glibc 2.41") with { Image = "postgres:latest" };
+
+        Assert.Equal(name, UpgradeDecision.Plan("1", "v", Release(15) with { Image = wanted.Image }, wanted)!.Source.Image);
+    }
+
+    [Fact]
+    public void Journal_WithoutItsOptionalFields_Opens()
+    {
+        string stored = Json(Following).Replace(",\"otherGroups\":[]", "").Replace(",\"options\":{}", "");
+
+        Assert.NotEqual(Json(Following), stored);
+        Assert.Equal(Json(Following), Json(JsonSerializer.Deserialize(stored, ComposeJson.Default.Journal)!));
+    }
 
     [Fact]
     public void Plan_ForOtherLibraries_LabelsBothVersions()

@@ -98,7 +98,7 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
                 : [.. ListImages(guess).Select(image => Describe(image, goal, data)).OfType<Release>()];
         return UpgradeDecision.ChooseImage(candidates, data, guess)
             ?? throw new HookException(
-                $"The data is from PostgreSQL {data.Major}, whose container or image is gone. "
+                $"The data is from PostgreSQL {data.Major}, whose container was replaced or is gone. "
                     + "Name the image that it had, with the same Alpine or Debian release, as in "
                     + $"--from {(guess == goal.Release.Image ? "IMAGE" : guess)}."
             );

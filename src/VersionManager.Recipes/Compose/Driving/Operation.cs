@@ -224,6 +224,7 @@ internal sealed class Operation
             _status.ShowChoices(journal);
         if (_upgrade.OldData is [_, ..] && _servers.Find(_goal.Release) is { } server)
         {
+            _terminal.Say("The server keeps its settings for replication, such as wal_level, until its next restart.");
             _terminal.Say("The old data lacks the later writes. When you no longer need it, delete it:");
             Result["delete"] = $"docker exec {server.Name} rm -r {string.Join(' ', _upgrade.OldData.Select(Quote))}";
             _terminal.Say($"  {Result["delete"]}");

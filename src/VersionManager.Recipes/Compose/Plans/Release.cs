@@ -11,7 +11,7 @@ namespace VersionManager.Recipes.Compose.Plans;
 internal sealed record ImageFacts(int Major, string Libraries, string Bin, uint User, uint Group)
 {
     /// <summary>The supplementary groups of the user postgres.</summary>
-    public uint[] OtherGroups { get; init; } = [];
+    public uint[] OtherGroups { get; set; } = [];
 }
 
 /// <summary>One version of the database service.</summary>

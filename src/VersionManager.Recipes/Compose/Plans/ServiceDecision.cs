@@ -15,7 +15,6 @@ internal static class ServiceDecision
     // On the command line, these would override the upgrade's settings or its fence, or put the data elsewhere.
     private static readonly string[] Reserved =
     [
-        "config_file",
         "data_directory",
         "unix_socket_directories",
         "default_transaction_read_only",
@@ -112,6 +111,14 @@ internal static class ServiceDecision
         }
         foreach ((string name, string value) in Settings(words))
         {
+            if (name == "config_file")
+            {
+                throw new HookException(
+                    "The command of the service or its image sets config_file, so vmcompose cannot add its settings. Append the "
+                        + $"lines of {value} to postgresql.conf in the data directory, give the service a command without "
+                        + "config_file, and apply that with the old image first."
+                );
+            }
             if (Reserved.Contains(name) || (name == "wal_level" && value != "logical"))
             {
                 throw new HookException(

@@ -35,7 +35,9 @@ internal static class UpgradeDecision
             return $"{name}:{older}";
         var version = new Regex($@"(?<![0-9.]){major}(\.[0-9]+)?(?![0-9])");
         string tag = name[(colon + 1)..];
-        return $"{name[..colon]}:{(version.IsMatch(tag) ? version.Replace(tag, $"{older}", 1) : $"{older}")}";
+        if (version.IsMatch(tag))
+            return $"{name[..colon]}:{version.Replace(tag, $"{older}", 1)}";
+        return tag == "latest" ? $"{name[..colon]}:{older}" : $"{name[..colon]}:{older}-{tag}";
     }
 
     /// <summary>Of the host's images with the data's major version, the one that has run it; null if that is unclear.</summary>
@@ -56,6 +58,12 @@ internal static class UpgradeDecision
             return wanted.Place == current.Place
                 ? null
                 : throw new HookException($"The data is in /{current.Place} of {volume}, but PGDATA leads to /{wanted.Place}.");
+        }
+        // A tag such as latest has moved to the new image, and would not lead back.
+        if (current.Image == wanted.Image)
+        {
+            string guess = GuessImage(wanted.Image, wanted.Facts.Major, current.Facts.Major);
+            current = current with { Image = current.Facts.Major == wanted.Facts.Major ? current.ImageId : guess };
         }
         if (current.Facts.Major == wanted.Facts.Major)
             (current, wanted) = (WithLibraries(current), WithLibraries(wanted));
