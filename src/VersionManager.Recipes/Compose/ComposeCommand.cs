@@ -96,8 +96,12 @@ internal static partial class ComposeCommand
     }
 
     // If this process is killed, the watchdog's input ends, and it reverts or completes the upgrade.
-    private static Process StartWatchdog(string[] words) =>
-        Process.Start(new ProcessStartInfo("/proc/self/exe", [Name, Watchdog, .. words]) { RedirectStandardInput = true })!;
+    private static Process StartWatchdog(string[] words)
+    {
+        var start = new ProcessStartInfo("/proc/self/exe", [Name, Watchdog, .. words]) { RedirectStandardInput = true };
+        start.Environment.Remove(Upgrade.SuspendVariable);
+        return Process.Start(start)!;
+    }
 
     [LibraryImport("libc.so.6", EntryPoint = "setsid")]
     private static partial int StartSession();

@@ -13,8 +13,10 @@ namespace VersionManager.Recipes.Compose.Driving;
 /// <param name="terminal">Gets the progress.</param>
 internal sealed class Upgrade(Project project, Workspace workspace, Servers servers, Sidecars sidecars, Terminal terminal)
 {
-    /// <summary>Tests suspend the process at a step of the journal, or at Copied, Fenced, Closed or Stopped.</summary>
-    private static readonly string? SuspendAt = Environment.GetEnvironmentVariable("VMCOMPOSE_SUSPEND_AT");
+    /// <summary>Tests suspend the process once, at a step of the journal, or at Copied, Fenced, Closed or Stopped.</summary>
+    public const string SuspendVariable = "VMCOMPOSE_SUSPEND_AT";
+
+    private string? _suspendAt = Environment.GetEnvironmentVariable(SuspendVariable);
 
     /// <summary>The folders of old data in the service's container, once an upgrade has finished.</summary>
     public string[] OldData { get; private set; } = [];
@@ -86,10 +88,12 @@ internal sealed class Upgrade(Project project, Workspace workspace, Servers serv
         sidecars.StartWatch(journal);
     }
 
-    private static void Reach(string point)
+    private void Reach(string point)
     {
-        if (point == SuspendAt)
-            Libc.Kill(Environment.ProcessId, Libc.Suspend);
+        if (point != _suspendAt)
+            return;
+        _suspendAt = null;
+        Libc.Kill(Environment.ProcessId, Libc.Suspend);
     }
 
     private static void CopyLastWrites(AgentProcess agent, Journal journal, TimeSpan limit)
@@ -139,6 +143,9 @@ internal sealed class Upgrade(Project project, Workspace workspace, Servers serv
 
     private Journal? Unconfigure(Journal journal)
     {
+        // Without the tombstones, a restarting container of the new image would create an empty database.
+        if (servers.Find(journal.Source) is null)
+            servers.StopAll();
         servers.ChangeVolume(AgentCommand.Revert, journal);
         servers.Serve(journal);
         workspace.DeleteJournal();
