@@ -111,8 +111,10 @@ COPY cert key /etc/
 RUN echo ssl-cert:x:101:postgres >>/etc/group; chown 0:101 /etc/key; chmod 640 /etc/key
 END
 done
+install -d -o 999 -g 999 data
 '@
     $options = @{
+        Volume   = './data'
         Database = @'
 user: postgres
 command: -c ssl=on -c ssl_cert_file=/etc/cert -c ssl_key_file=/etc/key -c listen_addresses=127.0.0.1,172.30.0.9
