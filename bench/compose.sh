@@ -17,10 +17,12 @@ start() {
 }
 sql() { docker exec -i shop-db-1 psql -XAtqU postgres "$@"; }
 
+exec 3>&2
+trap '[ $? = 0 ] || tail /root/compose.log >&3' EXIT
 {
     write 15 old /data
     start
-    docker exec shop-db-1 pgbench -U postgres -qis "${SCALE:?}"
+    docker exec shop-db-1 pgbench -U postgres -qis "${SCALE:?}" postgres
     sql -c 'CREATE TABLE written (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY)' -c CHECKPOINT
     megabytes=$(sql -c "SELECT pg_database_size('postgres') / 1000000")
     docker compose up -d app
@@ -41,7 +43,9 @@ sql() { docker exec -i shop-db-1 psql -XAtqU postgres "$@"; }
         link)
             docker compose stop -t 0 app
             docker compose stop db
-            docker run --rm -u postgres -v shop_old:/volume -v "${NEWER:?}:$NEWER:ro" -w /tmp postgres:15 sh -ec "
+            libraries=/usr/lib/$(uname -m)-linux-gnu
+            docker run --rm -u postgres -v shop_old:/volume -v "${NEWER:?}:$NEWER:ro" -v "$libraries:$libraries:ro" \
+                postgres:15 sh -ec "
                 cd /volume; mkdir -m 700 .15; mv -- * .15; mkdir 18; cd /tmp
                 $NEWER/bin/initdb --no-data-checksums -D /volume/18/docker; cp /volume/.15/*.conf /volume/18/docker
                 PGHOST=/tmp $NEWER/bin/pg_upgrade --link -b /usr/postgresql -d /volume/.15 -D /volume/18/docker"
@@ -52,7 +56,7 @@ sql() { docker exec -i shop-db-1 psql -XAtqU postgres "$@"; }
     docker compose start app
     ended=$EPOCHREALTIME
     sleep 3
-} >/root/compose.log 2>&1 || { tail /root/compose.log >&2; exit 1; }
+} >/root/compose.log 2>&1
 
 wait=$(docker logs -t shop-app-1 | grep ' ok ' | cut -d ' ' -f 1 | date -f - +%s.%N |
     awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { print most }')
