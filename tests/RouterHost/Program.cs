@@ -22,7 +22,7 @@ internal static class Program
 {
     private static async Task<int> Main(string[] arguments)
     {
-        Host host = new(arguments[1]);
+        Host host = new(arguments[1], IPAddress.Parse(arguments[0]));
         RouterOptions options = new()
         {
             NodeAddress = IPAddress.Parse(arguments[0]),
@@ -238,7 +238,7 @@ internal static class Program
     private static Version? Optional(string text) => text == "-" ? null : Version.Parse(text);
 
     /// <summary>Stands for the daemon: prints its calls, and decides as the test says.</summary>
-    private sealed class Host(string stateFile)
+    private sealed class Host(string stateFile, IPAddress address)
         : IVersionObserver,
             IVersionWaiter,
             IPeerStreamHandler,
@@ -302,8 +302,8 @@ internal static class Program
             }
         }
 
-        private static bool IsListening() =>
-            IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(each => each.Port == WellKnown.OverlayPort);
+        private bool IsListening() =>
+            IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Contains(new(address, WellKnown.OverlayPort));
 
         IReadOnlyList<VersionPort> IVersionPortStore.Load() =>
             File.Exists(PortsFile) ? [.. File.ReadLines(PortsFile).Select(ParsePort)] : [];
