@@ -70,8 +70,8 @@ internal sealed class Operation
         if (journal is not null && _servers.ChangeVolume(AgentCommand.CheckActiveData, journal).HasData != true)
         {
             throw new HookException(
-                $"{journal.Volume} no longer has the data of {journal.Active.Image}. If you have replaced it, abandon the upgrade: "
-                    + $"docker rm -f {_sidecars.ServerName} {_sidecars.WatchName}; rm -r {Quote(_workspace.Folder)}"
+                $"{journal.Volume} no longer has the data of {journal.Active.Image}. If you have replaced it, abandon "
+                    + $"the upgrade: docker rm -f {_sidecars.ServerName} {_sidecars.WatchName}; rm -r {Quote(_workspace.Folder)}"
             );
         }
         if (journal is null or { Step: Step.Following })

@@ -167,7 +167,8 @@ internal sealed class Sidecars(Engine engine, Service service, Workspace workspa
             if (mount.Kind == "bind" ? !Path.Exists(mount.Source) : engine.Inspect("volume", mount.Source) is null)
                 continue;
             string target = mount.Source == journal.Volume ? release!.Mount : mount.Target;
-            yield return $"--mount={(mount with { Target = target, IsReadOnly = mount.IsReadOnly || release is null }).ToOption()}";
+            Mount shared = mount with { Target = target, IsReadOnly = mount.IsReadOnly || release is null };
+            yield return $"--mount={shared.ToOption()}";
         }
     }
 

@@ -81,8 +81,8 @@ internal static class UpgradeDecision
         if (wanted.IsCompatible(journal.Source))
             return journal.Reverse(id, wanted);
         throw new HookException(
-            $"The file has {wanted.Image} ({wanted.Facts.Libraries}) with its data in {wanted.Data}. To go back, it needs an image "
-                + $"like {journal.Source.Image} ({journal.Source.Facts.Libraries}). Before another upgrade, restore "
+            $"The file has {wanted.Image} ({wanted.Facts.Libraries}) with its data in {wanted.Data}. To go back, it needs an "
+                + $"image like {journal.Source.Image} ({journal.Source.Facts.Libraries}). Before another upgrade, restore "
                 + $"{journal.Target.Image} with {journal.Target.Data}, and run 'vmcompose finish'."
         );
     }
