@@ -18,6 +18,7 @@ using VersionManager.Fleet.Ssh;
 using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Daemon;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Verifications;
 
 namespace VersionManager.Fuzzing;
@@ -41,6 +42,7 @@ public static class Parsers
             ["docker-config"] = RegistryParsers.ReadConfig,
             ["dump"] = RecipeParsers.ReadDump,
             ["firewall-table"] = ReadFirewallTable,
+            ["fstab"] = ReadFstab,
             ["host-listeners"] = RecipeParsers.ReadListeners,
             ["unit-paths"] = RecipeParsers.ReadUnitPaths,
             ["postgresql-identity"] = RecipeParsers.ReadIdentity,
@@ -105,6 +107,16 @@ public static class Parsers
             // The connection is closed.
         }
     }
+
+    private static void ReadFstab(byte[] input) =>
+        Check(
+            HostPaths.FindUnmounted("/mnt/my disk/shop", Encoding.UTF8.GetString(input).Split('\n'), _ => false)
+                is null
+                    or "/mnt"
+                    or "/mnt/my disk"
+                    or "/mnt/my disk/shop",
+            "A mount point is above the path."
+        );
 
     private static void ReadFirewallTable(byte[] input) =>
         Check(
