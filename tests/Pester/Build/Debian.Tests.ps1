@@ -11,8 +11,8 @@ BeforeAll {
 
     $at = & (Get-RepositoryScript New-Testbed.ps1) -Name "deb-$PID" -Nodes 1 -Temporary
     $notices = (New-Item "$TestDrive/THIRD-PARTY-NOTICES.txt" -Value 'Package.Tests.ps1 tests the content.').FullName
-    # Compression takes most of a minute.
-    $env:DPKG_DEB_COMPRESSOR_TYPE = 'none'
+    # xz takes most of a minute, and lintian rejects a package that is not compressed.
+    $env:DPKG_DEB_COMPRESSOR_TYPE, $env:DPKG_DEB_COMPRESSOR_LEVEL = 'gzip', '1'
     New-DebianPackage -Build @(Get-NodeBuild)[0] -Version (Get-ModuleVersion) -Notices $notices -Destination $TestDrive
     Copy-Item "$TestDrive/*.deb" "$($at.Folder)/tmp/vmproxy.deb"
     Copy-Item "$PSScriptRoot/boot-systemd.sh" "$($at.Folder)/tmp"
@@ -39,7 +39,7 @@ AfterAll {
     $node | Disconnect-VmNode
     & (Get-RepositoryScript Remove-Testbed.ps1) -Name "deb-$PID"
     Pop-Location
-    $env:DPKG_DEB_COMPRESSOR_TYPE = $null
+    $env:DPKG_DEB_COMPRESSOR_TYPE = $env:DPKG_DEB_COMPRESSOR_LEVEL = $null
 }
 
 Describe 'The Debian package on a node' -Tag Integration {
