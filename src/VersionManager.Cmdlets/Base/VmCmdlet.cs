@@ -12,7 +12,11 @@ public abstract partial class VmCmdlet : PSCmdlet, IDisposable
     private volatile bool _working;
 
     /// <summary>Prepares the cmdlet.</summary>
-    protected VmCmdlet() => Progress = new ProgressDisplay(this);
+    protected VmCmdlet()
+    {
+        Progress = new ProgressDisplay(this);
+        InterruptedScript.Watch();
+    }
 
     internal ProgressDisplay Progress { get; }
 
@@ -63,7 +67,7 @@ public abstract partial class VmCmdlet : PSCmdlet, IDisposable
         // Read first: the cancellation may end the work before the next line.
         bool working = _working;
         if (!IsEndless && Host?.Name == "ConsoleHost")
-            InterruptedScript.FailAtExit();
+            InterruptedScript.NoteStop();
         _cancellation.Cancel();
         // The pipeline accepts no output any more; the host still does.
         if (working && DetachAdvice is string advice)

@@ -161,6 +161,25 @@ Connect-VmNode ro1 -ConfigPath '$($nodes[0].configPath)' |
         "$output" | Should -BeLike '*holds its position*'
     }
 
+    It 'does not fail a script that stops a cmdlet itself' {
+        Set-Content "$TestDrive/job.ps1" @"
+`$entered = [Threading.ManualResetEventSlim]::new()
+`$shell = [powershell]::Create([runspacefactory]::CreateRunspace(`$Host)).AddScript({
+    param(`$entered)
+    Import-Module '$((Get-Module VersionManager).ModuleBase)'
+    Connect-VmNode ro1 -ConfigPath '$($nodes[0].configPath)' |
+        Invoke-AppUpgrade '$folder' -ObserveSec 0 -Gate { `$entered.Set(); Start-Sleep 600 }
+}).AddArgument(`$entered)
+`$shell.Runspace.Open()
+`$null = `$shell.BeginInvoke()
+if (`$entered.Wait(120000)) { `$shell.Stop() }
+"@
+        $output = & (Join-Path $PSHOME pwsh) -NoProfile -File "$TestDrive/job.ps1" 2>&1
+
+        $LASTEXITCODE | Should -Be 0
+        "$output" | Should -BeLike '*holds its position*'
+    }
+
     It 'ends the script and fails pwsh <_>' -ForEach '-File', '-Command' {
         Set-Content "$TestDrive/job.ps1" @"
 Import-Module '$((Get-Module VersionManager).ModuleBase)'
