@@ -34,7 +34,7 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
     {
         int[] ids =
             unit is null ? [.. Listener.All().Where(each => $"{each.Port}" == port).Select(each => each.Process).Distinct()]
-            : Systemd.IsRunning ? [Systemd.MainProcess(unit)]
+            : Systemd.IsRunning ? [Systemd.AwaitMainProcess(unit)]
             : [];
         // systemd holds the port of a socket unit too, and a new child has its server's socket for a moment.
         ids = ids.Length > 1 ? [.. ids.Except([1])] : ids;
@@ -45,6 +45,8 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
             )
         )
             return new(Systemd.IsRunning, unit, port, [], IsInContainer: true);
+        foreach (string own in ids.Select(Systemd.UnitOf).OfType<string>().Where(_ => unit is null))
+            Systemd.AwaitMainProcess(own);
         IEnumerable<HostProcess> found = ids.Select(HostProcess.Find).OfType<HostProcess>();
         return new(
             Systemd.IsRunning,

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hooks;
@@ -17,6 +18,16 @@ internal static partial class Systemd
     /// <summary>Returns 0 if the unit is not running.</summary>
     public static int MainProcess(string unit) =>
         int.TryParse(Property(unit, "MainPID"), CultureInfo.InvariantCulture, out int id) ? id : 0;
+
+    /// <summary>Like <see cref="MainProcess"/>, but gives a unit that is starting half a minute. A forking server accepts clients
+    /// before systemd knows its process.</summary>
+    public static int AwaitMainProcess(string unit)
+    {
+        var clock = Stopwatch.StartNew();
+        while (Property(unit, "SubState") == "start" && MainProcess(unit) == 0 && clock.Elapsed < TimeSpan.FromSeconds(30))
+            Thread.Sleep(100);
+        return MainProcess(unit);
+    }
 
     /// <summary>The service whose control group has the process, or null. It may be a user's own.</summary>
     public static string? UnitOf(int process) =>

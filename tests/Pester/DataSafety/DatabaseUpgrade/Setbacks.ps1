@@ -9,6 +9,21 @@ BeforeAll {
 
 AfterAll { Remove-VmTestbed "setback-$PID" }
 
+It 'waits for a unit whose server is already up, as just after a boot' {
+    Invoke-Host $machine 'unit=postgresql@15-main.service; mkdir /run/systemd/system/$unit.d
+        start="pg_ctlcluster --skip-systemctl-redirect %i start; sleep 20"
+        printf "%s\n" [Service] ExecStart= "ExecStart=/bin/sh -c \"$start\"" >/run/systemd/system/$unit.d/slow.conf
+        systemctl daemon-reload; systemctl stop $unit; systemctl start --no-block $unit
+        timeout 120 sh -c "until pg_isready -q; do sleep 0.1; done"
+        rm -r /run/systemd/system/$unit.d; systemctl daemon-reload
+        systemctl show --property SubState --value $unit' | Should -Be start
+
+    $run = Invoke-Upgrade 18 @{ WhatIf = $true }
+
+    Invoke-Host $machine 'systemctl start postgresql@15-main'
+    $run.Errors | Should -BeNullOrEmpty
+}
+
 It 'hands the server back as it was when the switch fails' {
     $run = Invoke-UnderClients { Invoke-Upgrade 18 @{ MaxPause = '1ms' } }
 
