@@ -11,6 +11,9 @@ BeforeDiscovery {
     $topic = [regex]::Matches((Get-Help about_VersionManager), '(?m)(^ {8}\S.*\n?)+') | ForEach-Object {
         @{ Name = 'about_VersionManager'; Code = $_.Value -replace '(?m)^ +|\s+$' }
     }
+    # A fake node runs shell commands on this machine, so these would use its Docker and its apt. The scenarios Compose and
+    # Mariadb run them on hosts.
+    $examples = $examples | Where-Object Code -NotMatch ' -(ComposeFile|BuildNode) '
     if (-not $topic) { throw 'The topic about_VersionManager shows no command.' }
 }
 
@@ -69,6 +72,11 @@ Describe '<Name>: <Code>' -Tag Long -ForEach ($examples + $topic) {
         if ($Code -match ' -Shadow| -Rehearse') { Set-FakeShadow $nodes sourcerouter }
         if ($Name -eq 'Invoke-AppUpgrade' -or $Code -match '(?m)^Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Code -match '-PerHop|shop -Data') { Set-FakeCutover $nodes -Application shop }
+        if ($Code -match 'Sync-AppVersion db .*-Data') {
+            Set-FakeCutover $nodes -Application db
+            $traffic = (New-FakeList traffic @{ application = 'db'; isRebuilding = $true } | ConvertFrom-Json).items[0]
+            Set-FakeAnswer $nodes 'POST /v1/traffic/db/rebuild' (ConvertTo-Json $traffic)
+        }
         if ($Name -eq 'Compare-AppVersion') { Set-FakeComparison $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused shop }
         # Resuming grants no approval, and would wait for one.

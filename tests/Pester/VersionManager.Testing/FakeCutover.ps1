@@ -78,6 +78,6 @@ function New-FakeNodeInfo {
         residentBytes = 20MB; isolations = @('Namespace')
         capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'host-folders', 'release-clustered',
             'release-loopback-clients', 'release-read-only-root', 'settings', 'signatures', 'single-strategy', 'withdraw',
-            'release-timeouts', 'write-journal', 'copy-only', 'data-comparison', 'follower-rebuild'
+            'release-timeouts', 'write-journal', 'copy-only', 'data-comparison', 'follower-rebuild', 'follow-hook'
     }
 }
