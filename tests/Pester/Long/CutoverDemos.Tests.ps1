@@ -88,6 +88,6 @@ Describe 'The handover benchmark' -Tag Long {
         $handovers = ($samples | Where-Object Case -Match ', (import|restart|export)$').Figures
         $handovers.refused + $handovers.'other errors' | Should -Be (@(0) * 12)
         $loads = ($samples | Where-Object Case -Match 'client$').Figures
-        $loads.imported + $loads.'imported CPU (us)' -gt 0 | Should -HaveCount 18
+        $loads.imported + $loads.'imported CPU (us)' -gt 0 | Should -HaveCount 20
     }
 }
