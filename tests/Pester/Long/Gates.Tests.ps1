@@ -137,7 +137,8 @@ Describe 'A rollout behind HAProxy' -Tag Long {
     }
 
     It 'pauses for a partial change, and needs one approval' {
-        Start-Client
+        # With three paths and three nodes in turn, one node would get only the changed URL, and see the whole route fail.
+        Start-Client -Path '/', '/items/1', '/', '/items/2'
         $result = Invoke-Rollout (New-Site 'location = /items/2 { return 410; }') @{ SampleTimeoutSec = 8 }
         $result.Message | Should -BeLike "*-AcceptStatus 'GET /items/{id} 410'*"
         Get-Page /items/2 | Should -Be ($state.Version - 1)
