@@ -41,5 +41,7 @@ function Set-ExhaustiveRun {
         # It emulates a machine.
         if ($suite.Name -eq 'Long.DebianUpgrade') { $suite.TimeLimit = '4h' }
         if ($suite.Name -like '*.ComposeFaults*') { $suite.TimeLimit = '90m' }
+        # Its first run builds three releases.
+        if ($suite.Name -eq 'DataSafety.StoredHost') { $suite.TimeLimit = '90m' }
     }
 }
