@@ -38,10 +38,14 @@ function Set-ExhaustiveRun {
     param([object[]] $Suites)
     foreach ($suite in $Suites) {
         $suite.Environment.VM_ALL_FAULTS = '1'
-        # It emulates a machine.
-        if ($suite.Name -eq 'Long.DebianUpgrade') { $suite.TimeLimit = '4h' }
-        if ($suite.Name -like '*.ComposeFaults*') { $suite.TimeLimit = '90m' }
-        # Its first run builds three releases.
-        if ($suite.Name -eq 'DataSafety.StoredHost') { $suite.TimeLimit = '90m' }
+        $suite.TimeLimit = switch -Wildcard ($suite.Name) {
+            # These emulate a machine.
+            'Long.DebianUpgrade' { '4h' }
+            'Long.FirewallAccess' { '2h' }
+            '*.ComposeFaults*' { '90m' }
+            # Its first run builds three releases.
+            'DataSafety.StoredHost' { '90m' }
+            default { $suite.TimeLimit }
+        }
     }
 }

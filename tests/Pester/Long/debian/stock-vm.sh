@@ -31,6 +31,10 @@ if [ ! -e disk ]; then
     rm -rf --one-file-system root
 fi
 
+# Without these flags, /dev/kvm may be a software hypervisor (PVM), on which a stock kernel does not boot.
+kvm=()
+if grep -qwE 'vmx|svm' /proc/cpuinfo; then kvm=(-accel kvm); fi
+
 # Like a boot loader, each boot takes the newest kernel from the disk.
 # Without tsc=reliable, an emulated machine reads the HPET for every timestamp, and spends much of its time on that.
 # Without norandmaps, QEMU translates the libraries again for every new process.
@@ -39,7 +43,7 @@ while true; do
         newest=$(debugfs -R 'ls -p /boot' disk 2>/dev/null | cut -d/ -f6 | grep "^$file-" | sort -V | tail -n 1)
         debugfs -R "dump /boot/$newest $file" disk 2>/dev/null
     done
-    qemu-system-x86_64 -M q35 -accel kvm -accel tcg,thread=multi,tb-size=1024 -cpu Westmere -smp 2 -m 4096 \
+    qemu-system-x86_64 -M q35 "${kvm[@]}" -accel tcg,thread=multi,tb-size=1024 -cpu Westmere -smp 2 -m 4096 \
         -display none -no-reboot -kernel vmlinuz -initrd initrd.img \
         -append 'root=/dev/vda ro console=ttyS0 net.ifnames=0 mitigations=off tsc=reliable norandmaps' \
         -drive file=disk,format=raw,if=virtio,cache=unsafe -device virtio-rng-pci -serial file:console \
