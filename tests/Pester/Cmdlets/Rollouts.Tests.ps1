@@ -148,14 +148,14 @@ Describe 'Invoke-AppUpgrade' -Tag Unit {
         Get-FakeRequest $nodes -Like '*/rollback' | Should -BeNullOrEmpty
     }
 
-    It 'fails pwsh -File at Ctrl-C' {
+    It 'fails pwsh -File at SIG<_>' -ForEach 'INT', 'QUIT' {
         Set-Content "$TestDrive/job.ps1" @"
 Import-Module '$((Get-Module VersionManager).ModuleBase)'
 Connect-VmNode ro1 -ConfigPath '$($nodes[0].configPath)' |
-    Invoke-AppUpgrade '$folder' -ObserveSec 0 -Gate { sh -c "kill -INT `$PID"; Start-Sleep 60 }
+    Invoke-AppUpgrade '$folder' -ObserveSec 0 -Gate { sh -c "kill -$_ `$PID"; Start-Sleep 60 }
 "@
         # A suite that runs in the background inherits an ignored SIGINT.
-        $output = env --default-signal=INT (Join-Path $PSHOME pwsh) -NoProfile -File "$TestDrive/job.ps1" 2>&1
+        $output = env "--default-signal=$_" "$PSHOME/pwsh" -NoProfile -NonInteractive -File "$TestDrive/job.ps1" 2>&1
 
         $LASTEXITCODE | Should -Be 1
         "$output" | Should -BeLike '*holds its position*'
