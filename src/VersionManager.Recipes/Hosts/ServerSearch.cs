@@ -32,9 +32,11 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
 
     public static ServerSearch Observe(string? unit, string? port)
     {
+        if (Systemd.IsRunning)
+            Systemd.AwaitStart(unit is null ? ListeningOn(port).Select(Systemd.UnitOf).OfType<string>() : [unit]);
         int[] ids =
-            unit is null ? [.. Listener.All().Where(each => $"{each.Port}" == port).Select(each => each.Process).Distinct()]
-            : Systemd.IsRunning ? [Systemd.AwaitMainProcess(unit)]
+            unit is null ? [.. ListeningOn(port)]
+            : Systemd.IsRunning ? [Systemd.MainProcess(unit)]
             : [];
         // systemd holds the port of a socket unit too, and a new child has its server's socket for a moment.
         ids = ids.Length > 1 ? [.. ids.Except([1])] : ids;
@@ -45,8 +47,6 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
             )
         )
             return new(Systemd.IsRunning, unit, port, [], IsInContainer: true);
-        foreach (string own in ids.Select(Systemd.UnitOf).OfType<string>().Where(_ => unit is null))
-            Systemd.AwaitMainProcess(own);
         IEnumerable<HostProcess> found = ids.Select(HostProcess.Find).OfType<HostProcess>();
         return new(
             Systemd.IsRunning,
@@ -55,6 +55,9 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
             [.. unit is null ? found : found.Select(process => process with { Unit = Systemd.Property(unit, "Id") })]
         );
     }
+
+    private static IEnumerable<int> ListeningOn(string? port) =>
+        Listener.All().Where(each => $"{each.Port}" == port).Select(each => each.Process).Distinct();
 
     public static bool IsContainer(string name, bool hasOwnProcessIds) => hasOwnProcessIds || Engines.Contains(name);
 

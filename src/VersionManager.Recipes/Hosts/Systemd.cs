@@ -19,14 +19,16 @@ internal static partial class Systemd
     public static int MainProcess(string unit) =>
         int.TryParse(Property(unit, "MainPID"), CultureInfo.InvariantCulture, out int id) ? id : 0;
 
-    /// <summary>Like <see cref="MainProcess"/>, but gives a unit that is starting half a minute. A forking server accepts clients
-    /// before systemd knows its process.</summary>
-    public static int AwaitMainProcess(string unit)
+    /// <summary>Gives units that are starting half a minute in all. A server accepts clients before its unit is active, and
+    /// before systemd knows its process if it forks.</summary>
+    public static void AwaitStart(IEnumerable<string> units)
     {
         var clock = Stopwatch.StartNew();
-        while (Property(unit, "SubState") == "start" && MainProcess(unit) == 0 && clock.Elapsed < TimeSpan.FromSeconds(30))
-            Thread.Sleep(100);
-        return MainProcess(unit);
+        foreach (string unit in units)
+        {
+            while (clock.Elapsed.TotalSeconds < 30 && Property(unit, "SubState") is "start-pre" or "start" or "start-post")
+                Thread.Sleep(100);
+        }
     }
 
     /// <summary>The service whose control group has the process, or null. It may be a user's own.</summary>
