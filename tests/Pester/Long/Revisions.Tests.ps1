@@ -82,6 +82,8 @@ BeforeAll {
             $nodes = Connect-VmNode "$TestDrive/ada"
             { Sync-AppVersion shop $version -Node $site.Hosts[1] -Source $site.Hosts[0] | Wait-AppUpgrade -ErrorAction Stop } |
                 Should -Throw '*missed the deployment*'
+            # Without the database, the health hook has failed there, and an older version may have the clients until it passes.
+            Wait-Until { (Get-AppTraffic shop -Node $site.Hosts[1]).Active -eq $before } -Because 'the host has recovered'
             Assert-Served $before $mode $site.Hosts[1]
 
             Invoke-Deployment outage
