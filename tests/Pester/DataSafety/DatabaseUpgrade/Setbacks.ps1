@@ -10,6 +10,7 @@ BeforeAll {
 AfterAll { Remove-VmTestbed "setback-$PID" }
 
 It 'waits for a unit whose server is already up, as just after a boot' {
+    # The sleep keeps the unit starting until the command looks at it, and ends within the command's wait of 30 s.
     Invoke-Host $machine 'unit=postgresql@15-main.service; mkdir /run/systemd/system/$unit.d
         start="pg_ctlcluster --skip-systemctl-redirect %i start; sleep 20"
         printf "%s\n" [Service] ExecStart= "ExecStart=/bin/sh -c \"$start\"" >/run/systemd/system/$unit.d/slow.conf
