@@ -11,9 +11,6 @@ BeforeDiscovery {
     $topic = [regex]::Matches((Get-Help about_VersionManager), '(?m)(^ {8}\S.*\n?)+') | ForEach-Object {
         @{ Name = 'about_VersionManager'; Code = $_.Value -replace '(?m)^ +|\s+$' }
     }
-    # A fake node runs shell commands on this machine, so these would use its Docker and its apt. The scenarios Compose and
-    # Mariadb run them on hosts.
-    $examples = $examples | Where-Object Code -NotMatch ' -(ComposeFile|BuildNode) '
     if (-not $topic) { throw 'The topic about_VersionManager shows no command.' }
 }
 
@@ -29,8 +26,7 @@ BeforeAll {
     function Get-FileState {
         Get-ChildItem $folder -Recurse -File -Force | Get-FileHash | ForEach-Object { "$($_.Path) $($_.Hash)" }
     }
-    $sockets = $nodes | ForEach-Object { @{ Path = "$($_.root)/run/vmproxy/vmproxy.sock"; Saved = "$($_.root)/run/canned" } }
-    $sockets | ForEach-Object { ln $_.Path $_.Saved }
+    $nodes | ForEach-Object { ln "$($_.root)/run/vmproxy/vmproxy.sock" "$($_.root)/run/canned" }
     $before = $env:HOME
     $env:HOME = "$folder/home"
 }
@@ -53,11 +49,22 @@ Describe '<Name>: <Code>' -Tag Long -ForEach ($examples + $topic) {
     }
 
     AfterAll {
-        # An installed fake daemon takes over the socket, so new channels would miss the canned responses.
-        if ($Name -eq 'Install-VmNode') { $sockets | ForEach-Object { ln -f $_.Saved $_.Path } }
+        # Installing and uninstalling replace or remove the daemon and its socket. Open channels would hide that for a while.
+        if ($Code -match '(Uni|I)nstall-VmNode') {
+            Disconnect-VmNode $names -ErrorAction Ignore
+            foreach ($root in $nodes.root) {
+                $null = New-Item -ItemType Directory "$root/run/vmproxy" -Force
+                ln -f "$root/run/canned" "$root/run/vmproxy/vmproxy.sock"
+                $null = New-FakeDaemonFile "$root/usr/local/bin/vmproxy"
+            }
+        }
     }
 
     BeforeEach {
+        # A fake node runs shell commands on this machine, so these would use its Docker and its apt.
+        if ($Code -match ' -(ComposeFile|BuildNode) ') {
+            Set-ItResult -Skipped -Because 'it needs a real host, which the scenarios Compose and Mariadb provide'
+        }
         Set-World $nodes
         if ($Code -match '-AppFolder|-AppSetting|-AppGateway') { Set-FakeAnswer $nodes 'GET /v1/node' (New-FakeNodeInfo) }
         if ($Code -match 'Switch-AppVersion|Get-AppTraffic|-AcceptDataLoss') {
