@@ -67,7 +67,13 @@ internal sealed record UpgradeFacts(DatabaseUpgradePlan Plan, ServerFacts Server
     {
         string stale = $"The old data stays in {origin.Data}";
         if (successor is null)
-            return [Finding.Note($"The server gets a new unit and configuration folder. {stale}, and its unit stays blocked.")];
+        {
+            return
+            [
+                Finding.Note($"The server gets a new unit and configuration folder. {stale}, and its unit stays blocked."),
+                Finding.Note("It keeps wal_level = logical, and the limits of slots and workers that the upgrade raises."),
+            ];
+        }
         string data = successor.Data is null ? "" : $", with its data in {successor.Data}";
         return
         [
