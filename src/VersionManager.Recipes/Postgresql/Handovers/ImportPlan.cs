@@ -119,8 +119,8 @@ internal static partial class ImportPlan
             if (entry.Split('=', 2) is not [string name, [_, ..] value] || !OperatorsName().IsMatch(name))
                 continue;
             bool Starts(params string[] prefixes) => prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
-            // The loader's suit only this version's programs. The next ones would mislead the hooks.
-            if (Starts("LD_"))
+            // These suit only this version's programs and data. The next ones would mislead the hooks.
+            if (Starts("LD_") || name == "PGBACKREST_PG1_PATH")
                 draft.Environment[name] = value;
             else if (Starts("PG", "POSTGRES_", "VM_") && !Starts("PG_", "PGBACKREST_"))
                 lost.Add(name);

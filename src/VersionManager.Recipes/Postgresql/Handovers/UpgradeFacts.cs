@@ -71,7 +71,7 @@ internal sealed record UpgradeFacts(DatabaseUpgradePlan Plan, ServerFacts Server
             return
             [
                 Finding.Note($"The server gets a new unit and configuration folder. {stale}, and its unit stays blocked."),
-                Finding.Note("It keeps wal_level = logical, and the limits of slots and workers that the upgrade raises."),
+                Finding.Note("The new server keeps wal_level = logical, and any raised limits of slots and workers."),
             ];
         }
         string data = successor.Data is null ? "" : $", with its data in {successor.Data}";
