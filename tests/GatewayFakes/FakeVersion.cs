@@ -2,22 +2,20 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.Tests;
 
 namespace VersionManager.GatewayFakes;
 
 /// <summary>One version of an application that stores PUT bodies, on a real socket; its state outlives its process.</summary>
 public sealed class FakeVersion(string version) : IAsyncDisposable
 {
+    private readonly int _port = FreePort.Reserve();
     private WebApplication? _app;
-    private int _port;
 
     public Version Version { get; } = new(version);
 
@@ -75,7 +73,7 @@ public sealed class FakeVersion(string version) : IAsyncDisposable
         return fake;
     }
 
-    /// <summary>Starts it, on its earlier port if it had one.</summary>
+    /// <summary>Starts it, always on the same port.</summary>
     public async Task StartAsync()
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -91,9 +89,6 @@ public sealed class FakeVersion(string version) : IAsyncDisposable
         _app.UseWebSockets();
         _app.Run(HandleAsync);
         await _app.StartAsync();
-        _port = new Uri(
-            _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First()
-        ).Port;
     }
 
     /// <summary>Ends it like a crash: requests under way are cut off.</summary>

@@ -2,8 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
@@ -26,7 +24,7 @@ public sealed class TestGateway : IAsyncDisposable
 
     public HttpClient Client { get; private set; } = null!;
 
-    public int Port { get; private set; }
+    public int Port { get; } = FreePort.Reserve();
 
     public string DataFolder => Path.Combine(_folder, "state");
 
@@ -76,12 +74,6 @@ public sealed class TestGateway : IAsyncDisposable
             )
         );
         await _app.StartAsync();
-        Port = _app
-            .Services.GetRequiredService<IServer>()
-            .Features.Get<IServerAddressesFeature>()!
-            .Addresses.Where(address => address.StartsWith("http://127.0.0.1:", StringComparison.Ordinal))
-            .Select(address => new Uri(address).Port)
-            .Single();
         Client = new HttpClient(new SocketsHttpHandler { UseProxy = false })
         {
             BaseAddress = new Uri($"http://127.0.0.1:{Port}/"),
