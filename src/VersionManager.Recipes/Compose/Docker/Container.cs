@@ -16,6 +16,8 @@ internal sealed record Endpoint(string Network, string[] Addresses, string[] Nam
 /// <summary>The output of <c>docker container inspect</c>.</summary>
 internal sealed class Container(JsonNode node)
 {
+    private const int LongestStartSeconds = 60;
+
     public string Id => (string)node["Id"]!;
 
     public string Name => ((string)node["Name"]!).TrimStart('/');
@@ -26,8 +28,7 @@ internal sealed class Container(JsonNode node)
 
     public bool IsRunning => (string?)node["State"]!["Status"] == "running";
 
-    public long StartedAt =>
-        DateTimeOffset.Parse((string)node["State"]!["StartedAt"]!, CultureInfo.InvariantCulture).ToUnixTimeSeconds();
+    public long StartedAt => UnixSeconds(node["State"]!["StartedAt"]);
 
     public string[] Command => Texts(node["Config"]!["Cmd"]);
 
@@ -71,6 +72,14 @@ internal sealed class Container(JsonNode node)
         from binding in node["NetworkSettings"]!["Ports"]?[$"{port}/tcp"] as JsonArray ?? []
         select ((string)binding["HostIp"]!, int.Parse((string)binding["HostPort"]!, CultureInfo.InvariantCulture));
 
+    /// <summary>Whether a process that started at a Unix time belongs to the container's current run.</summary>
+    /// <remarks>Docker may record the start only after the processes have started, so they can be older than that.</remarks>
+    public bool HasStarted(long? process)
+    {
+        long notRunning = Math.Max(UnixSeconds(node["Created"]), UnixSeconds(node["State"]!["FinishedAt"]));
+        return process >= Math.Clamp(notRunning, StartedAt - LongestStartSeconds, StartedAt);
+    }
+
     public bool IsIn(string network) => Endpoints.Any(each => each.Network == network);
 
     public string? Variable(string name) => Variable(node, name);
@@ -82,4 +91,7 @@ internal sealed class Container(JsonNode node)
         Texts(inspected["Config"]?["Env"])
             .LastOrDefault(pair => pair.StartsWith($"{name}=", StringComparison.Ordinal))
             ?[(name.Length + 1)..];
+
+    private static long UnixSeconds(JsonNode? time) =>
+        DateTimeOffset.Parse((string)time!, CultureInfo.InvariantCulture).ToUnixTimeSeconds();
 }

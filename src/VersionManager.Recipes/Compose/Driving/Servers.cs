@@ -94,7 +94,7 @@ internal sealed class Servers(Engine engine, Project project, Sidecars sidecars,
     // A recovery takes as long as it needs, so only an exit of the container ends the wait.
     private void AwaitReady(Container container, AgentCommand readStart, Journal journal)
     {
-        for (int poll = 1; !(ChangeVolume(readStart, journal).ReadySince >= container.StartedAt); poll++, Thread.Sleep(10))
+        for (int poll = 1; !container.HasStarted(ChangeVolume(readStart, journal).ReadySince); poll++, Thread.Sleep(10))
         {
             if (
                 poll % 50 == 0
