@@ -7,6 +7,8 @@ BeforeAll {
     $nodes, $addresses = $fleet.Nodes, ($fleet.Hosts | ForEach-Object Address)
     $site = "http://$($addresses[0]):7480"
     $state = @{ Version = 0; Clients = @() }
+    # One request in 250 is for /checkout.
+    $mix = @('/', '/items/1', '/items/2') * 83 + '/checkout'
 
     function New-Site([string] $Rule, [string] $Command, [hashtable] $With = @{}) {
         $state.Version++
@@ -35,8 +37,10 @@ http { access_log off; log_not_found off; $temporary server {
         New-TestRelease site "$number.0" -Files $files -With ($usual + $With)
     }
 
-    # By default, one request in 250 is for /checkout.
-    function Start-Client([string] $Origin = $site, [string[]] $Path = @('/', '/items/1', '/items/2') * 83 + '/checkout') {
+    # A step waits for a route according to its recent share of the requests, so these must have the clients' mix.
+    function Send-History { $null = curl -s -m 20 --noproxy '*' @($mix * 3 | ForEach-Object { "$site$_" }) }
+
+    function Start-Client([string] $Origin = $site, [string[]] $Path = $mix) {
         $list = Join-Path $TestDrive (New-Guid)
         @($Path | ForEach-Object { "url = $Origin$_" }) * [math]::Ceiling(20000 / $Path.Count) | Set-Content $list
         $arguments = '-s', '--noproxy', '*', '--rate', '150/s', '-K', $list
@@ -62,7 +66,7 @@ http { access_log off; log_not_found off; $temporary server {
     'timeout connect 9s', 'timeout client 30s', 'timeout server 30s', 'timeout check 9s'
     $balancer += $addresses | ForEach-Object { "server $_ ${_}:7481 check inter 100ms fall 100" }
     $null = Invoke-TestNode 0 "echo '$($balancer -join "`n")' >/tmp/site.cfg && /usr/sbin/haproxy -D -f /tmp/site.cfg"
-    1..5 | ForEach-Object { $null = Get-Page /checkout }
+    Send-History
 }
 
 AfterAll { Remove-TestFleet }
@@ -96,6 +100,7 @@ Describe 'A rollout behind HAProxy' -Tag Long {
             Verdict = 'ran out of memory'
         }
     ) {
+        Send-History
         Start-Client
         $result = Invoke-Rollout (New-Site @Broken)
         $result.State | Should -Be RolledBack
