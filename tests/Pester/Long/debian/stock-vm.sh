@@ -17,6 +17,8 @@ if [ ! -e disk ]; then
         --customize-hook="chroot root apt-get -qq install --install-recommends $4" \
         --essential-hook="echo 'en_US.UTF-8 UTF-8' >root/etc/locale.gen; echo LANG=en_US.UTF-8 >root/etc/default/locale" \
         bookworm root </dev/null
+    # pg_createcluster chooses another port if this machine uses 5432, as it does for another virtual machine's FORWARDED.
+    sed -i 's/^port = [0-9]*/port = 5432/' root/etc/postgresql/*/main/postgresql.conf
     echo n1 >root/etc/hostname
     echo '127.0.0.1 localhost n1' >root/etc/hosts
     echo '/dev/vda / ext4 defaults 0 1' >root/etc/fstab
