@@ -4,7 +4,7 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.GatewayService.Tests.Comparison;
 
-/// <summary>A port that refuses connections. The port of a stopped server could go to another test.</summary>
+/// <summary>A port that refuses connections.</summary>
 internal sealed class ClosedPort : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
