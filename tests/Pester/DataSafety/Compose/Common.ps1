@@ -94,7 +94,9 @@ echo `$?
     Invoke-Project @'
 rm -f /tmp/vmcompose.pid; setsid --fork flock --close /tmp/vmcompose.lock sh /tmp/suspended.sh >/tmp/vmcompose.log 2>&1
 until [ -s /tmp/vmcompose.pid ]; do sleep 0.1; done
+end=$(($(date +%s) + 300))
 until grep -q '^State:.T' /proc/$(cat /tmp/vmcompose.pid)/status; do
+    [ "$(date +%s)" -lt $end ] || { echo 'vmcompose did not get there in 300 s.' >&2; kill -9 $(cat /tmp/vmcompose.pid); }
     [ -e /proc/$(cat /tmp/vmcompose.pid) ] || { cat /tmp/vmcompose.log >&2; exit 1; }; sleep 0.1
 done
 '@
