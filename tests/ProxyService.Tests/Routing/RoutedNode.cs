@@ -28,7 +28,7 @@ internal sealed class RoutedNode : IDisposable
         Namespace = network.AddHost(hint, address);
         if (Ip6 is { } ip6)
             Namespace.Ip("addr", "add", $"{ip6}/64", "dev", "eth0", "nodad");
-        KeepPortsFree(Namespace);
+        Share(Namespace);
         _keeper = new LinkKeeper(NodeTools.In(Namespace));
         Router = new RouterProcess(Namespace, address.ToString(), _stateFile, options);
     }
@@ -79,7 +79,7 @@ internal sealed class RoutedNode : IDisposable
         // As runc does.
         foreach ((string setting, string value) in link.GuestSettings)
             guest.Run("sysctl", "-qw", $"{setting}={value}");
-        KeepPortsFree(guest);
+        Share(guest);
         _guests.Add(version, (guest, link.PrivateAddress));
         _links.Add(link);
     }
@@ -89,9 +89,17 @@ internal sealed class RoutedNode : IDisposable
             ? IPAddress.Parse(option[prefix.Length..])
             : null;
 
-    /// <summary>Tests serve at 40001 to 40099, which the kernel would otherwise give to the clients of other tests.</summary>
-    private static void KeepPortsFree(NetworkNamespace place) =>
-        place.Run("sysctl", "-qw", "net.ipv4.ip_local_reserved_ports=40001-40099");
+    /// <summary>Keeps the tests that share a network from affecting each other.</summary>
+    private static void Share(NetworkNamespace place) =>
+        place.Run(
+            "sysctl",
+            "-qew",
+            // Tests serve at these ports, which the kernel would otherwise give to the clients of other tests.
+            "net.ipv4.ip_local_reserved_ports=40001-40099",
+            // By default an address gets six ICMP errors, and then one a second.
+            "net.ipv4.icmp_ratelimit=0",
+            "net.ipv6.icmp.ratelimit=0"
+        );
 
     /// <summary>Puts back what other programs removed, as the daemon does; answers what the router put back.</summary>
     public async Task<IReadOnlyList<string>> RepairAsync()

@@ -103,7 +103,8 @@ public sealed class ShadowRoutingTests(ShadowNetwork network) : IClassFixture<Sh
 
         await server.SendAsync(new IPEndPoint(Host, 7000), "shadow");
         await server.SendAsync(new IPEndPoint(Host, 514), "shadow");
-        await Assert.ThrowsAsync<SocketException>(() => DatagramTagAsync(Shadow, Host, 514));
+        for (int attempt = 0; attempt < 10; attempt++)
+            await Assert.ThrowsAsync<SocketException>(() => DatagramTagAsync(Shadow, Host, 514));
         Assert.Equal("names", await DatagramTagAsync(Shadow, Host, 53));
 
         foreach ((Socket receiver, int port) in new[] { (own, 7000), (other, 514) })
