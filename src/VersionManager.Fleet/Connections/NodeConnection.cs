@@ -104,7 +104,7 @@ internal sealed class NodeConnection : IDisposable
     }
 
     /// <summary>Opens a stream to a long-running program on the node.</summary>
-    /// <param name="commandLine">For a POSIX shell.</param>
+    /// <param name="commandLine">For a POSIX shell, without <c>exit</c>.</param>
     /// <param name="whenSilent">Makes the reader's error if the program ends without any output.</param>
     /// <param name="cancellation">Cancels the wait for the channel.</param>
     /// <exception cref="NodeException">The connection broke.</exception>
@@ -116,7 +116,8 @@ internal sealed class NodeConnection : IDisposable
     {
         try
         {
-            SshExecStream stream = await StartAsync(commandLine, cancellation).ConfigureAwait(false);
+            SshExecStream stream = await StartAsync(SshExecStream.Lingering(commandLine), cancellation).ConfigureAwait(false);
+            stream.CloseInputAtEnd();
             stream.WhenSilent = ExplainAsync;
             return stream;
         }

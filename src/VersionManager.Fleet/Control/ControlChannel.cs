@@ -87,12 +87,10 @@ internal sealed class ControlChannel : IDisposable
         string daemon = ShellText.Quote(_connection.Layout.DaemonPath),
             socket = ShellText.Quote(_connection.Layout.ControlSocket);
         // Members of the group may use the socket; others need sudo, and get an error instead of a prompt.
-        // A bridge that fails at once reads its input for one more second: sshd ends the whole connection of a client whose data
-        // meets a channel that has just been closed.
         string bridge =
-            $"s=127; if [ -x {daemon} ]; then if [ ! -w {socket} ] && [ \"$(id -u)\" -ne 0 ]; "
+            $"if [ ! -x {daemon} ]; then (exit 127); elif [ ! -w {socket} ] && [ \"$(id -u)\" -ne 0 ]; "
             + $"then sudo -n {daemon} connect --socket {socket}; "
-            + $"else {daemon} connect --socket {socket}; fi; s=$?; fi; [ $s -eq 0 ] || timeout 1 cat >/dev/null; exit $s";
+            + $"else {daemon} connect --socket {socket}; fi";
         return await _connection.OpenStreamAsync(bridge, NotBridged, cancellation).ConfigureAwait(false);
     }
 

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using Renci.SshNet;
 
@@ -11,11 +12,16 @@ namespace VersionManager.Fleet.Ssh;
 internal sealed class SshExecStream : Stream
 {
     private const int LargeWrite = 32 * 1024;
+    private const string EndLine = "vm: the command has ended";
     private readonly SshCommand _command;
     private readonly Stream _input;
     private readonly Task _execution;
     private readonly Queue<ArraySegment<byte>> _chunks = new();
     private readonly SemaphoreSlim _arrived = new(0);
+    private readonly object _writing = new();
+    private readonly object _closing = new();
+    private Task<string>? _errors;
+    private bool _inputEnded;
     private ArraySegment<byte> _current = new([]);
     private byte[] _before = [];
     private bool _ended;
@@ -81,12 +87,28 @@ internal sealed class SshExecStream : Stream
             TaskScheduler.Default
         );
 
+    /// <summary>Extends a command line so that its channel stays open until <see cref="CloseInputAtEnd"/> has closed the
+    /// input.</summary>
+    /// <remarks>SSH.NET can send data just after it has acknowledged the end of a channel, and sshd then drops the whole
+    /// connection. The command line must not call <c>exit</c>.</remarks>
+    public static string Lingering(string commandLine) =>
+        $"{commandLine}; s=$?; printf '\\n%s\\n' '{EndLine}' >&2; cat >/dev/null; exit $s";
+
+    /// <summary>Closes the input once a <see cref="Lingering"/> command line has ended, and discards later writes.</summary>
+    public void CloseInputAtEnd() =>
+        _errors = Task.Factory.StartNew(
+            ReadErrors,
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
     /// <summary>Waits for the program's end; returns its exit status (-1 when a signal ended it) and its standard
     /// error.</summary>
     public async Task<(int ExitStatus, string Error)> EndAsync(CancellationToken cancellation)
     {
         await _execution.WaitAsync(cancellation).ConfigureAwait(false);
-        return (_command.ExitStatus ?? -1, _command.Error);
+        return (_command.ExitStatus ?? -1, _errors is null ? _command.Error : await _errors.ConfigureAwait(false));
     }
 
     /// <summary>Ends the program's standard input.</summary>
@@ -122,13 +144,13 @@ internal sealed class SshExecStream : Stream
         cancellationToken.ThrowIfCancellationRequested();
         if (buffer.Length < LargeWrite)
         {
-            _input.Write(buffer.Span);
+            Write(buffer.Span);
             return ValueTask.CompletedTask;
         }
         // This may block on the receiver's window.
         return new ValueTask(
             Task.Factory.StartNew(
-                () => _input.Write(buffer.Span),
+                () => Write(buffer.Span),
                 cancellationToken,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default
@@ -145,7 +167,17 @@ internal sealed class SshExecStream : Stream
         ReadAsync(buffer, offset, count, CancellationToken.None).GetAwaiter().GetResult();
 
     /// <inheritdoc/>
-    public override void Write(byte[] buffer, int offset, int count) => _input.Write(buffer, offset, count);
+    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
+
+    /// <inheritdoc/>
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        lock (_writing)
+        {
+            if (!_inputEnded)
+                _input.Write(buffer);
+        }
+    }
 
     /// <inheritdoc/>
     public override void Flush() { }
@@ -161,7 +193,8 @@ internal sealed class SshExecStream : Stream
         {
             try
             {
-                _command.Dispose();
+                lock (_closing)
+                    _command.Dispose();
             }
             finally
             {
@@ -210,6 +243,44 @@ internal sealed class SshExecStream : Stream
         lock (_chunks)
             _ended = true;
         _arrived.Release();
+    }
+
+    private string ReadErrors()
+    {
+        StringBuilder text = new();
+        try
+        {
+            using StreamReader reader = new(_command.ExtendedOutputStream, leaveOpen: true);
+            while (reader.ReadLine() is { } line)
+            {
+                if (line == EndLine)
+                    EndInput();
+                else
+                    text.Append(line).Append('\n');
+            }
+        }
+        catch (Exception error)
+            when (error is IOException or InvalidOperationException or SocketException or Renci.SshNet.Common.SshException)
+        {
+            // The connection broke: readers see the end of the stream and report it.
+        }
+        return text.ToString();
+    }
+
+    private void EndInput()
+    {
+        lock (_writing)
+            _inputEnded = true;
+        // Dispose closes the channel, after which nothing may be sent either. It must not wait for a blocked write.
+        lock (_closing)
+        {
+            if (_disposals > 0)
+                return;
+            // SSH.NET sends no end of input unless something was written.
+            if (_input.Position == 0)
+                _input.WriteByte(0);
+            CloseInput();
+        }
     }
 
     // Leaves out what the login shell wrote before the command.

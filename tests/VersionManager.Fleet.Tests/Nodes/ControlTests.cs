@@ -60,6 +60,27 @@ public sealed class ControlTests(SshFixture fixture)
         node.Connection.Dispose();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stream_ProgramEnds_TheReaderSeesTheEndAndTheConnectionStays(bool duringWrites)
+    {
+        await using FakeHost host = FakeHost.Create(fixture.Ssh);
+        using NodeConnection connection = (await fixture.ConnectAsync(host)).Connection;
+
+        for (int round = 0; round < 20; round++)
+        {
+            using Stream stream = await connection.OpenStreamAsync("echo bye", end => new IOException(end.Reason), Cancellation);
+            Task<string> output = new StreamReader(stream).ReadToEndAsync(Cancellation);
+            output = output.WaitAsync(TimeSpan.FromMinutes(1), Cancellation);
+            while (duringWrites && !output.IsCompleted)
+                stream.Write(new byte[100]);
+            Assert.Equal("bye\n", await output);
+        }
+
+        Assert.Equal(3, (await connection.RunAsync("exit 3", null, Cancellation)).ExitStatus);
+    }
+
     [Fact]
     public async Task Request_NoDaemon_DaemonNotInstalled()
     {
