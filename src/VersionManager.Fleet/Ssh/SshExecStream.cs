@@ -88,11 +88,13 @@ internal sealed class SshExecStream : Stream
         );
 
     /// <summary>Extends a command line so that its channel stays open until <see cref="CloseInputAtEnd"/> has closed the
-    /// input.</summary>
+    /// input, for up to 2 s.</summary>
     /// <remarks>SSH.NET can send data just after it has acknowledged the end of a channel, and sshd then drops the whole
     /// connection. The command line must not call <c>exit</c>.</remarks>
     public static string Lingering(string commandLine) =>
-        $"{commandLine}; s=$?; printf '\\n%s\\n' '{EndLine}' >&2; cat >/dev/null; exit $s";
+        // A login script may have redirected standard error, and sudo may leave the input non-blocking, which fails cat.
+        $"{commandLine}; s=$?; [ /dev/fd/1 -ef /dev/fd/2 ] || printf '\\n%s\\n' '{EndLine}' >&2; "
+        + "timeout 1 cat >/dev/null 2>&1 || sleep 1; exit $s";
 
     /// <summary>Closes the input once a <see cref="Lingering"/> command line has ended, and discards later writes.</summary>
     public void CloseInputAtEnd() =>

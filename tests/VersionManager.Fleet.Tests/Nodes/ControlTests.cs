@@ -81,6 +81,26 @@ public sealed class ControlTests(SshFixture fixture)
         Assert.Equal(3, (await connection.RunAsync("exit 3", null, Cancellation)).ExitStatus);
     }
 
+    [Theory]
+    [InlineData("exec 2>/dev/null")]
+    [InlineData("exec 2>&1")]
+    [InlineData("dd iflag=nonblock count=0 status=none")]
+    public async Task Stream_ProgramWithAlteredStreamsEnds_TheReaderGetsOnlyItsStatus(string alteration)
+    {
+        await using FakeHost host = FakeHost.Create(fixture.Ssh);
+        using NodeConnection connection = (await fixture.ConnectAsync(host)).Connection;
+        using Stream stream = await connection.OpenStreamAsync(
+            $"{alteration}; (exit 5)",
+            end => new IOException($"{end.ExitStatus} {end.Error}"),
+            Cancellation
+        );
+
+        Task<string> output = new StreamReader(stream).ReadToEndAsync(Cancellation);
+
+        IOException error = await Assert.ThrowsAsync<IOException>(() => output.WaitAsync(TimeSpan.FromMinutes(1), Cancellation));
+        Assert.Equal("5", error.Message.Trim());
+    }
+
     [Fact]
     public async Task Request_NoDaemon_DaemonNotInstalled()
     {
