@@ -34,7 +34,12 @@ public sealed class SmallDisk : IDisposable
     }
 
     /// <summary>Frees what <see cref="Fill"/> took.</summary>
-    public void Free() => File.Delete(Filler);
+    public void Free()
+    {
+        // A deleted file keeps its room while it is open, as it is in a process that another test has just forked.
+        File.WriteAllBytes(Filler, []);
+        File.Delete(Filler);
+    }
 
     private string Filler => Path.Combine(Folder, "filler");
 
