@@ -44,6 +44,7 @@ public sealed class PostgresqlImportedTests : IAsyncLifetime
         await ShellAsync($"rm -r {Etc}");
         await _application.RestartAsync("2.0");
         await WaitUntilRejectedAsync("b");
+        await _application["1.0"].WaitForRowAsync("SELECT 1 FROM pg_hba_file_rules WHERE user_name = '{b}'");
         await _application.SwitchAsync("1.0");
         await WaitUntilRejectedAsync("b");
     }
@@ -145,11 +146,15 @@ public sealed class PostgresqlImportedTests : IAsyncLifetime
         await ShellAsync($"sed -i '1i include_dir rules' {Etc}/pg_hba.conf");
         await RejectAsync(Etc, "/^a");
         (await ReloadAsync()).Require("reload");
+        // The reload reaches only the active version. The other one polls the host's files.
+        const string Pattern = "SELECT 1 FROM pg_hba_file_rules WHERE user_name = '{/^a}'";
+        await _application["1.0"].WaitForRowAsync(Pattern);
         Output check = await _application.CheckAsync("1.0");
         Assert.Matches("TargetRejectsRules.*TargetIgnoresPatterns", check.LastLine);
 
         await ShellAsync($"sed -i 1,2d {Etc}/pg_hba.conf; sed -i /preload/d {Etc}/conf.d/a.conf");
         (await ReloadAsync()).Require("reload");
+        await _application["1.0"].WaitForRowAsync($"SELECT 1 WHERE NOT EXISTS ({Pattern})");
         await _application.SwitchAsync("1.0");
         Assert.Equal(["9MB"], await Active.SqlAsync("SHOW work_mem"));
     }
