@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Tests;
 
@@ -37,7 +37,8 @@ public sealed class ManualTests
             orderby rule.Severity descending, rule.Id
             let text = Regex.Replace(Regex.Replace(rule.Text, @"[|*<\\]", @"\$0"), @"\{([a-zA-Z]+)\}", "*$1*")
             let ids = Aliases.CommonIds.TryGetValue(rule.Id, out string? common) ? $"`{common}`, `{rule.Id}`" : $"`{rule.Id}`"
-            select $"| {ids} | {rule.Severity.ToString().ToLowerInvariant()} | {text} |"
+            let result = rule.Harm == Harm.None ? rule.Severity.ToString().ToLowerInvariant() : $"needs consent: `{rule.Harm}`"
+            select $"| {ids} | {result} | {text} |"
         );
 
     [Theory]
@@ -59,7 +60,7 @@ public sealed class ManualTests
     }
 
     private static IEnumerable<T> Declared<T>(string recipe) =>
-        from type in typeof(Rule).Assembly.GetTypes().OrderBy(type => type.FullName, StringComparer.Ordinal)
+        from type in typeof(Option).Assembly.GetTypes().OrderBy(type => type.FullName, StringComparer.Ordinal)
         where Recipes.Intersect(type.Namespace?.Split('.') ?? []).SingleOrDefault("Shared") == recipe
         from field in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
         where field.FieldType == typeof(T)

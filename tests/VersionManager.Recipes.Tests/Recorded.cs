@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Tests;
 

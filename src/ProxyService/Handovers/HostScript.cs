@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Listeners;
@@ -89,6 +90,7 @@ internal sealed class HostScript(
             ["VM_DISK"] = grants
                 .All.FirstOrDefault(grant => grant.Kind == FolderKind.Disk && grant.Application == application)
                 ?.HostPath,
+            ["VM_ACCEPT"] = Consent.Of(request.Accept).ToString(),
             ["VM_UNIT"] = request.Plan?.Unit,
             ["VM_PORT"] = $"{request.Port}",
             ["VM_ORIGIN_UNIT"] = origin?.Plan.Unit,

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -31,6 +32,9 @@ public abstract class NodeCmdlet : VmCmdlet
 
     /// <summary>Whether objects are written as they arrive instead of in node order.</summary>
     private protected virtual bool Interleaves => false;
+
+    /// <summary>The harmful findings that the operator has accepted. A cmdlet that has any takes them as <c>-Accept</c>.</summary>
+    private protected virtual Consent Consent => Consent.None;
 
     /// <summary>The activity that the progress display shows.</summary>
     private protected abstract string Activity { get; }
@@ -83,12 +87,13 @@ public abstract class NodeCmdlet : VmCmdlet
         _work.Add(new WorkItem(_work.Count, node, work));
 
     /// <summary>Runs a workflow on other threads.</summary>
-    private protected void RunWorkflow(Func<FleetWork, Task> workflow) =>
-        Run(output => workflow(new FleetWork(output, ThrottleLimit, Cancellation)));
+    private protected void RunWorkflow(Func<FleetWork, Task> workflow) => Run(output => workflow(WorkOf(output)));
 
     /// <summary>Runs a workflow on other threads. Returns the default if it is cancelled.</summary>
-    private protected T? RunWorkflow<T>(Func<FleetWork, Task<T>> workflow) =>
-        Evaluate(output => workflow(new FleetWork(output, ThrottleLimit, Cancellation)));
+    private protected T? RunWorkflow<T>(Func<FleetWork, Task<T>> workflow) => Evaluate(output => workflow(WorkOf(output)));
+
+    /// <summary>What a workflow of this cmdlet is given.</summary>
+    private protected FleetWork WorkOf(IWorkOutput output) => new(output, ThrottleLimit, Cancellation) { Consent = Consent };
 
     // One node's items keep their order; nodes run in parallel.
     private void RunWork()

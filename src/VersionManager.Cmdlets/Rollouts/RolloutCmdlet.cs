@@ -60,7 +60,7 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
         try
         {
             Progress.Begin(Activity, 1);
-            Run(output => running = workflow(output, new FleetWork(output, ThrottleLimit, ended.Token)));
+            Run(output => running = workflow(output, WorkOf(output) with { Cancellation = ended.Token }));
             return running is { IsCompletedSuccessfully: true } ? running.Result : throw new PipelineStoppedException();
         }
         finally

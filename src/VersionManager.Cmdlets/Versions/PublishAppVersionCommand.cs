@@ -141,7 +141,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
                 TombstoneSignature? signature = await signer
                     .SignPublicationAsync(target, key, cancellation)
                     .ConfigureAwait(false);
-                var publication = new Publication(release, new FleetWork(output, ThrottleLimit, cancellation));
+                var publication = new Publication(release, WorkOf(output) with { Cancellation = cancellation });
                 output.Write(await publication.SendAsync(target, target.Name, !NoStart, signature).ConfigureAwait(false));
             }
         );

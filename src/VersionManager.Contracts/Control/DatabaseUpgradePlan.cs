@@ -39,6 +39,9 @@ public sealed record DatabaseUpgradePlan(
     /// <summary>The lasting changes that the result lists, a sentence each.</summary>
     public IReadOnlyList<string> Remarks { get; init; } = [];
 
+    /// <summary>The ids of the import's findings that the upgrade deals with, or that end with it.</summary>
+    public IReadOnlyList<string>? Resolved { get; init; }
+
     /// <summary>The wanted version's release, with the changes and warnings of the upgrade. Null if none is needed.</summary>
     public HostPlan? Release { get; init; }
 }

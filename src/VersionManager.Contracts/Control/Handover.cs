@@ -61,6 +61,9 @@ public sealed record HandoverRequest(
     /// <summary>Whether an import may go on although input or output rules of the host's firewall stop applying.</summary>
     public bool? AcceptsFirewallBypass { get; init; }
 
+    /// <summary>The ids of the harmful findings that the operator accepts, or kinds of harm; null for none.</summary>
+    public IReadOnlyList<string>? Accept { get; init; }
+
     /// <summary>Those of an import's ports at which the release's gateway listens. Input rules still apply to them.</summary>
     public IReadOnlyList<string>? GatewayPorts { get; init; }
 }

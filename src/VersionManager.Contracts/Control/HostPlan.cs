@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using VersionManager.Contracts.Findings;
+
 namespace VersionManager.Contracts.Control;
 
 /// <summary>
@@ -48,6 +51,10 @@ public sealed record HostPlan(
     bool? SetAside = null
 )
 {
+    /// <summary>The warnings as data. The recipe checks them against the operator's consent before it prints the plan.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<Finding> Findings { get; init; } = [];
+
     /// <summary>The service, for messages.</summary>
     public string DescribeService() => Unit is null ? "the host's service" : string.Join(" and ", Units());
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Fleet;
 
@@ -11,7 +12,21 @@ internal sealed record FleetWork(IWorkOutput Output, int Throttle, CancellationT
     /// <summary>How long a node may take to respond to a survey, including connecting.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>The harmful findings that the operator has accepted.</summary>
+    public Consent Consent { get; init; } = Consent.None;
+
     private ConcurrentQueue<Exception>? Errors { get; init; }
+
+    /// <summary>Writes the warnings among a node's findings, unless a finding stops the command.</summary>
+    /// <exception cref="NodeException">It names the refusals, and the harms that lack consent.</exception>
+    public void Require(string node, IEnumerable<Finding> findings)
+    {
+        Finding[] all = Consent.Judge(findings.Distinct());
+        if (all.Texts(Severity.Refusal) is [_, ..] refusals)
+            throw NodeErrorKind.HarmNotAccepted.At(node, string.Join(' ', refusals));
+        foreach (string warning in all.Texts(Severity.Warning))
+            Output.WriteWarning($"{node}: {warning}");
+    }
 
     /// <summary>Reports an error, after which the workflow continues.</summary>
     public void Fail(Exception error, object? target)

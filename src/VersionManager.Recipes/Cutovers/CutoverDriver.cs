@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Cutovers;
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Text.Json.Nodes;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Hooks;
 
@@ -14,6 +15,9 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
 
     /// <summary>Whether the operator has asked the follow hook to compare all data now.</summary>
     public bool ComparesEverything => this["VM_COMPARE"] is not null;
+
+    /// <summary>What the operator has accepted: for this command, and in the application's settings or release.</summary>
+    public Consent Consent => Consent.Parse($"{this["VM_ACCEPT"]},{this["ACCEPT_FINDINGS"]}");
 
     /// <summary>What the hook is doing. The message of a failure starts with it.</summary>
     public string? Activity { get; set; }

@@ -1,5 +1,5 @@
 using VersionManager.Contracts.Control;
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -10,6 +10,7 @@ namespace VersionManager.Recipes.Hosts;
 internal sealed record CertificateFile(string Path, string[] Folders, bool IsSafe)
 {
     public static readonly Rule CertificateRenewal = Rule.Warning(
+        Harm.None,
         "A guest may not see a renewed {file}.",
         "Keep it in /etc or in a shared folder of the application, or restart the version after each renewal."
     );

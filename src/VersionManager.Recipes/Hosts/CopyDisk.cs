@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -16,6 +16,7 @@ internal sealed record CopyDisk(string Folder, string Mount, string DataMount, l
         "Free some space, or enlarge that file system."
     );
     public static readonly Rule DataIsMountPoint = Rule.Warning(
+        Harm.None,
         "The data directory is the mount point {folder}, so the upgraded data will be on {mount} instead."
     );
 

@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Hosts;
 

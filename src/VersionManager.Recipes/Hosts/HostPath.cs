@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -20,13 +20,13 @@ internal static class HostPhases
         switch (arguments)
         {
             case ["discover"]:
-                Print(Discover(hook, import, EnterServer(ServerSearch.Observe(hook["VM_UNIT"], hook["VM_PORT"]))));
+                Print(hook, Discover(hook, import, EnterServer(ServerSearch.Observe(hook["VM_UNIT"], hook["VM_PORT"]))));
                 break;
             case ["prepare" or "revert"]:
                 Import(import(hook), isRevert: arguments[0] == "revert");
                 break;
             case ["plan-export"]:
-                Print(PlanExport(hook, export));
+                Print(hook, PlanExport(hook, export));
                 break;
             case ["prepare-export" or "adopt" or "revert-export" or "finish-export"]:
                 ExportedRelease.Enter(hook);
@@ -43,6 +43,7 @@ internal static class HostPhases
     {
         EnterServer(search);
         DatabaseUpgradePlan plan = upgrade.Plan(search, () => Discover(hook, import, search));
+        hook.Consent.Judge(plan.Release?.Findings ?? []).Require();
         Console.WriteLine(JsonSerializer.Serialize(plan, PlanJson.Default.DatabaseUpgradePlan));
         return 0;
     }
@@ -56,6 +57,7 @@ internal static class HostPhases
         {
             Changes = [.. plan.Changes ?? [], .. all.Texts(Severity.Note)],
             Warnings = [.. plan.Warnings ?? [], .. all.Texts(Severity.Warning)],
+            Findings = [.. plan.Findings, .. all.Where(finding => finding.Severity == Severity.Warning)],
         };
     }
 
@@ -168,7 +170,11 @@ internal static class HostPhases
             (later, variable) => later.With(variable.Key, variable.Value)
         );
 
-    private static void Print(HostPlan plan) => Console.WriteLine(JsonSerializer.Serialize(plan, PlanJson.Default.HostPlan));
+    private static void Print(Hook hook, HostPlan plan)
+    {
+        hook.Consent.Judge(plan.Findings).Require();
+        Console.WriteLine(JsonSerializer.Serialize(plan, PlanJson.Default.HostPlan));
+    }
 }
 
 // ContractsJson would link the whole control API into this program.

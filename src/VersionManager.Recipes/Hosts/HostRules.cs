@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -19,17 +19,20 @@ internal static class HostRules
     );
 
     public static readonly Rule PortOpensAtLoopback = Rule.Warning(
+        Harm.None,
         "Port {port} also opens at 127.0.0.1, where the recipe's hooks connect.",
         "If a firewall keeps the host's own users from the port, extend its rule to that address."
     );
 
     public static readonly Rule FilesNeedSharedFolder = Rule.Warning(
+        Harm.None,
         "Jobs that use {statements} need a shared folder.",
         "Elsewhere the server cannot write and may read outdated files, and what it writes to /tmp never reaches the host. "
             + $"Give such jobs a folder outside /tmp, and {ShareFolder}"
     );
 
     public static readonly Rule LogFileStops = Rule.Warning(
+        Harm.None,
         "The server stops writing to {file}.",
         "Whatever watches that file must read: Get-VmLog {application} -Node NODE"
     );
@@ -75,6 +78,7 @@ internal static class HostRules
 internal sealed record DataDisk(string Mount, string NodeMount, string? Granted = null)
 {
     public static readonly Rule OtherDisk = Rule.Warning(
+        Harm.None,
         "The data is on {mount}, but later versions keep theirs in the node's data folder.",
         "Before you publish one, run Set-AppFolder {application} Disk PATH, with a folder outside the data. "
             + "Otherwise its export may be refused."

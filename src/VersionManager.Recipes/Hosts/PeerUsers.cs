@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -6,6 +6,7 @@ namespace VersionManager.Recipes.Hosts;
 internal static class PeerUsers
 {
     public static readonly Rule PeerUserUnknown = Rule.Warning(
+        Harm.None,
         "These users are not in /etc/passwd, so a guest may not recognize them at its socket: {users}.",
         "Add them to that file, or let them log in with a password."
     );

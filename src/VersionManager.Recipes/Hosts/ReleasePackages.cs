@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -11,6 +11,7 @@ internal sealed record ReleasePackages(string[] OfRelease, string[] OfHost)
         "Upgrade the host to the release's distribution, and run: apt install {packages}"
     );
     public static readonly Rule HostLacksPackages = Rule.Warning(
+        Harm.None,
         "The server loses packages that the host lacks.",
         "If it uses them, first run: apt install {packages}"
     );

@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -11,6 +11,7 @@ internal sealed record SocketFolder(string Path, bool IsOpen)
     );
 
     public static readonly Rule SocketLosesUsers = Rule.Warning(
+        Harm.None,
         "The socket gets a group or an ACL from {folder}, and a guest's socket does not.",
         "Admit those users with the server's own group and the socket's mode."
     );

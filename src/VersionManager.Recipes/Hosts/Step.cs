@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Hosts;
 

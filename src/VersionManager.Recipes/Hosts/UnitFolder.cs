@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -10,6 +10,7 @@ namespace VersionManager.Recipes.Hosts;
 internal sealed partial record UnitFolder(string Path, bool IsSafe)
 {
     public static readonly Rule UnitPathNotShared = Rule.Warning(
+        Harm.None,
         "The server loses its unit's write access to {path}.",
         $"If it needs a folder there, {HostRules.ShareFolder}"
     );

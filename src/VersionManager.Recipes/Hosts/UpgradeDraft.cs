@@ -1,7 +1,7 @@
 using System.Globalization;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
 
@@ -50,12 +50,9 @@ internal sealed class UpgradeDraft(Hook hook, DatabaseUpgradePlan plan, params s
     /// <summary>Likewise, but the result repeats the notes among them.</summary>
     public List<Finding> Lasting { get; } = [];
 
-    /// <summary>Leaves out the import's warnings that the upgrade has dealt with, or that end with it.</summary>
-    public static IEnumerable<string> SelectWarnings(IEnumerable<string> ofImport, bool staysManaged, Rule[] whileManaged)
-    {
-        Rule[] omitted = [DataDisk.OtherDisk, .. staysManaged ? [] : WhileManaged.Concat(whileManaged)];
-        return ofImport.Where(text => !omitted.Any(rule => text.EndsWith(Aliases.Label(rule.Id), StringComparison.Ordinal)));
-    }
+    /// <summary>The ids of the import's warnings that the upgrade deals with, or that end with it.</summary>
+    public static string[] ListResolved(bool staysManaged, Rule[] whileManaged) =>
+        [DataDisk.OtherDisk.Id, .. staysManaged ? [] : WhileManaged.Concat(whileManaged).Select(rule => rule.Id)];
 
     /// <summary>The revision that no folder of earlier old data has. Those are named PATH.VERSION.</summary>
     public static int NextRevision(string path, IEnumerable<string> neighbours) =>
@@ -114,16 +111,18 @@ internal sealed class UpgradeDraft(Hook hook, DatabaseUpgradePlan plan, params s
             State: import.Environment?.ContainsKey("PGDATA") == true ? null : import.State,
             StopTimeoutSeconds: import.StopTimeoutSeconds,
             Environment: new Dictionary<string, string> { [binVariable] = plan.ToPrograms },
-            Files: files,
-            Warnings: [.. SelectWarnings(import.Warnings ?? [], StaysManaged, whileManaged)]
+            Files: files
         );
+        string[] resolved = ListResolved(StaysManaged, whileManaged);
+        IEnumerable<Finding> ofImport = import.Findings.Where(finding => !resolved.Contains(finding.Id));
         return plan with
         {
             Disk = Disk.Folder,
             ClusterId = plan.ClusterId ?? import.Variables?.GetValueOrDefault("IMPORT_SYSTEM"),
             Revision = data.Max(path => NextRevision(path, HostFiles.Entries(Path.GetDirectoryName(path)!))),
             Remarks = Lasting.Distinct().Texts(Severity.Note),
-            Release = release.With([.. Disk.Check(data.Sum(SizeOf)), .. Lasting, .. Findings]),
+            Resolved = resolved,
+            Release = release.With([.. ofImport, .. Disk.Check(data.Sum(SizeOf)), .. Lasting, .. Findings]),
         };
     }
 

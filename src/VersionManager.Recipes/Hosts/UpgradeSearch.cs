@@ -1,4 +1,5 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Hosts;
 

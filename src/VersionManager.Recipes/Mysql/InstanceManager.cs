@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
@@ -9,7 +10,6 @@ using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Phases;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Mysql;
@@ -18,6 +18,7 @@ namespace VersionManager.Recipes.Mysql;
 internal sealed class InstanceManager(Options options, Launcher launcher)
 {
     public static readonly Rule DataReplaced = Rule.Warning(
+        Harm.None,
         "The previous data of version {version} is in {folder}.",
         "Delete it when you no longer need it."
     );

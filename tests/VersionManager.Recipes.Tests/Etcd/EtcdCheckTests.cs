@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Configuration;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Tests;
 

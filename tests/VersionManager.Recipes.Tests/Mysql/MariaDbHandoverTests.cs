@@ -1,7 +1,7 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Handovers;
-using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.MysqlFixtures;
 
 namespace VersionManager.Recipes.Tests;

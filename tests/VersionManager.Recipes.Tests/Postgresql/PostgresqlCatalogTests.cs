@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Postgresql.Checking;
-using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.CheckCases;
 
 namespace VersionManager.Recipes.Tests;

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Pooling;
 using static VersionManager.Recipes.Tests.CheckCases;
@@ -251,7 +252,7 @@ public sealed class PostgresqlPoolerTests
 
         static void Unpaused(string ids, PoolerImport pooler)
         {
-            (Contracts.Control.HostPlan plan, List<Rules.Finding> findings) = ImportPlan.Decide(
+            (Contracts.Control.HostPlan plan, List<Finding> findings) = ImportPlan.Decide(
                 ImportCases.Debian with
                 {
                     Poolers = [pooler],

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Copying;
-using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.CheckCases;
 
 namespace VersionManager.Recipes.Tests;

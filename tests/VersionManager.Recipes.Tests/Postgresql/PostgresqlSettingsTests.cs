@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Postgresql.Settings;
-using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.CheckCases;
 
 namespace VersionManager.Recipes.Tests;

@@ -1,10 +1,10 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Phases;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.CheckCases;
 
 namespace VersionManager.Recipes.Tests;

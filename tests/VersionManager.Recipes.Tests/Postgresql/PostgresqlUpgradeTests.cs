@@ -1,8 +1,8 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Handovers;
-using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.ImportCases;
 
 namespace VersionManager.Recipes.Tests;

@@ -1,8 +1,8 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Phases;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.RedisCases;
 
 namespace VersionManager.Recipes.Tests;

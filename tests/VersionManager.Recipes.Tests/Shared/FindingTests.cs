@@ -1,12 +1,12 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Tests;
 
 public sealed class FindingTests
 {
-    private static readonly Rule Sample = Rule.Warning("{table} has {columns}.", "Alter {table}.");
+    private static readonly Rule Sample = Rule.Warning(Harm.None, "{table} has {columns}.", "Alter {table}.");
 
     [Fact]
     public void Of_FillsPlaceholdersOnce_SoThatNamesStayText() =>

@@ -38,13 +38,14 @@ public sealed class UpgradeSearchTests
         Assert.Equal(expected, CopyDisk.Protects(owner, (UnixFileMode)Convert.ToInt32(mode, 8)));
 
     [Theory]
-    [InlineData(false, "b [Syslog]")]
-    [InlineData(true, "a [LogFileStops] b [Syslog]")]
-    public void SelectWarnings_OfImport_KeepsThoseThatApply(bool staysManaged, string expected) =>
-        Assert.Equal(
-            expected,
-            string.Join(' ', UpgradeDraft.SelectWarnings(["a [LogFileStops]", "b [Syslog]", "c [OtherDisk]"], staysManaged, []))
-        );
+    [InlineData(false, "LogFileStops OtherDisk")]
+    [InlineData(true, "OtherDisk")]
+    public void ListResolved_OfImport_LeavesThoseThatApply(bool staysManaged, string expected)
+    {
+        string[] ofImport = ["LogFileStops", "Syslog", "OtherDisk"];
+
+        Assert.Equal(expected, string.Join(' ', ofImport.Intersect(UpgradeDraft.ListResolved(staysManaged, []))));
+    }
 
     [Theory]
     [InlineData(0, "/d/redis", "/d/redis.old", "/d/redis2.7.0.15")]

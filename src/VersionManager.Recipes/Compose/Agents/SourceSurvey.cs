@@ -6,7 +6,6 @@ using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Compose.Agents;
 

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Checking;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Compose.Plans;
 

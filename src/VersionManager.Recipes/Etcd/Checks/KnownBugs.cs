@@ -1,11 +1,15 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Etcd.Checks;
 
 /// <summary>The bugs in etcd's changelogs for 3.3 to 3.5 that lose writes, or leave members with different data.</summary>
 internal static class KnownBugs
 {
-    public static readonly Rule BugInTarget = Rule.Warning("etcd {target} {bug} ({link}).", "The fix is in {versions}.");
+    public static readonly Rule BugInTarget = Rule.Warning(
+        Harm.None,
+        "etcd {target} {bug} ({link}).",
+        "The fix is in {versions}."
+    );
     public static readonly Rule BugInSource = Rule.Fact(
         PlanTopic.Pause,
         "Server {source} {bug} ({link}). The switch stops if the members have different data."

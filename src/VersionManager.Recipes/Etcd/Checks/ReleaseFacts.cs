@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Etcd.Checks;
 
@@ -44,10 +44,14 @@ internal sealed record ReleaseFacts(Release Source, Release Target, bool IsForwa
     );
     public static readonly Rule OtherPorts = Rule.Refusal("Version {target} uses the ports {ports}, not {expected}.");
     public static readonly Rule AlarmStays = Rule.Warning(
+        Harm.None,
         "After the switch, an alarm blocks writes to version {source}.",
         "If you go back while version {target} is down, run 'etcdctl alarm disarm'."
     );
-    public static readonly Rule NoWayBack = Rule.Warning("The way back will be refused, because version {source} {obstacle}.");
+    public static readonly Rule NoWayBack = Rule.Warning(
+        Harm.None,
+        "The way back will be refused, because version {source} {obstacle}."
+    );
 
     /// <summary>Names only the first cause, because it also hides the files that the later ones ask for.</summary>
     public IEnumerable<Finding> Decide() =>

@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Configuration;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Checks;
 
@@ -34,6 +34,7 @@ internal sealed record ServerFacts(
         "The restore needs {needed} MiB of disk space, but {free} MiB are free."
     );
     public static readonly Rule UnrecordedSettings = Rule.Warning(
+        Harm.None,
         "Version {version} does not record its settings.",
         "Most of its ETCD_ variables cannot be compared."
     );

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Configuration;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Checks;
 
@@ -8,6 +8,7 @@ namespace VersionManager.Recipes.Etcd.Checks;
 internal static partial class SettingsComparison
 {
     public static readonly Rule SettingDiffers = Rule.Warning(
+        Harm.None,
         "--{flag} is {before} in version {source} and {after} in version {target}."
     );
     public static readonly Rule DefaultsChange = Rule.Fact(PlanTopic.Copy, "Defaults change: --{flag} {before} to {after}.");
@@ -20,7 +21,7 @@ internal static partial class SettingsComparison
         "Version {source} listens only at {urls}, but version {target} admits other hosts.",
         "State {variable}."
     );
-    public static readonly Rule ListenerOpenedByRollback = Rule.Warning(ListenerOpened.Text);
+    public static readonly Rule ListenerOpenedByRollback = Rule.Warning(Harm.None, ListenerOpened.Text);
 
     public static IEnumerable<Finding> Decide(ReleaseFacts releases, Settings source, Settings target)
     {

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Configuration;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Configuration;
 

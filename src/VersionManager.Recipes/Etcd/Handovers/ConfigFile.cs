@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 

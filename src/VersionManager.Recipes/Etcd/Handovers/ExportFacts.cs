@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Handovers;
 
@@ -15,9 +15,11 @@ internal sealed record ExportFacts(
 )
 {
     public static readonly Rule SettingsRevert = Rule.Warning(
+        Harm.None,
         "These settings have changed since the import, and get the host's values: {names}."
     );
     public static readonly Rule ExportWithoutSystemd = Rule.Warning(
+        Harm.None,
         "The host has no systemd, so nothing starts the member after a reboot."
     );
 

@@ -1,8 +1,8 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Handovers;
 

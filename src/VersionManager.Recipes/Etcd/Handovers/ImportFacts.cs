@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Handovers;
 
@@ -36,16 +36,19 @@ internal sealed partial record ImportFacts(
         "Restrict port {port} in the host's firewall, and restart the member with {scheme}://0.0.0.0:{port}."
     );
     public static readonly Rule MetricsUrlsDropped = Rule.Warning(
+        Harm.None,
         "--listen-metrics-urls is dropped.",
         "The client port serves /metrics and /health."
     );
-    public static readonly Rule OptionWithoutFlag = Rule.Warning("etcd has no flag for {option}, so it may be lost.");
+    public static readonly Rule OptionWithoutFlag = Rule.Warning(Harm.None, "etcd has no flag for {option}, so it may be lost.");
     public static readonly Rule ImportWithoutUnit = Rule.Warning(
+        Harm.None,
         "Nothing keeps the host's etcd from being started again.",
         "Disable its start at boot."
     );
 
     public static readonly Rule PurgeDeletesData = Rule.Warning(
+        Harm.None,
         "Purging the package etcd-server, also by 'apt autoremove --purge', deletes {folder} and the user etcd."
     );
 

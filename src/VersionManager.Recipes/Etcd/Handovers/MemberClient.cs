@@ -4,11 +4,11 @@ using System.Text.Json.Nodes;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Handovers;
 

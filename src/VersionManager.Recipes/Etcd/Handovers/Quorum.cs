@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Configuration;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Handovers;
 
@@ -20,7 +20,10 @@ internal sealed record Quorum(Peer[] Peers, string Scheme, int Port, string Addr
         "No member has this node's address, {address}.",
         "Install the node with the address in this member's peer URL."
     );
-    public static readonly Rule TwoMembers = Rule.Warning("A cluster of two members has no quorum while one of them restarts.");
+    public static readonly Rule TwoMembers = Rule.Warning(
+        Harm.None,
+        "A cluster of two members has no quorum while one of them restarts."
+    );
 
     public bool IsOwn(Peer peer) => peer.Address == Address || peer.Address is ['1', '2', '7', '.', ..];
 

@@ -1,10 +1,10 @@
 using System.Text.Json.Serialization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Instance;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Handovers;
 

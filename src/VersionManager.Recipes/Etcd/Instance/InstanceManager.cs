@@ -4,7 +4,6 @@ using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Instance;
 

@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Instance;
 

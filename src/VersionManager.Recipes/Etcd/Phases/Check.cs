@@ -1,10 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Instance;
 using VersionManager.Recipes.Etcd.Servers;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Phases;
 

@@ -4,7 +4,7 @@ using Etcdserverpb;
 using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
-using VersionManager.Recipes.Rules;
+using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Etcd.Phases;
 

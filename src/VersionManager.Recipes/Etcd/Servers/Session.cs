@@ -1,8 +1,8 @@
 using Etcdserverpb;
 using Grpc.Core;
 using Grpc.Net.Client;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Servers;
 

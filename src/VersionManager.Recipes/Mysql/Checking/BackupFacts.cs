@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Checking;
 
@@ -13,6 +13,7 @@ namespace VersionManager.Recipes.Mysql.Checking;
 internal sealed record BackupFacts(Version From, Version To, string Release, string Program, string Socket, string User)
 {
     public static readonly Rule BackupNeedsNewProgram = Rule.Warning(
+        Harm.None,
         "The mariadb-backup of {series} does not support the new server, even if it reports success.",
         "Until the host has the new one, run: Invoke-VmGuest {version} -Node NODE -OutFile backup.xb -Command {command}"
     );

@@ -1,10 +1,10 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Checking;
 
@@ -24,9 +24,11 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
     private const string WithoutSnapshots = $"SELECT {Catalog.TableName} FROM ({Catalog.UserTables} AND engine <> 'InnoDB') t";
 
     public static readonly Rule RollbackCannotCopy = Rule.Warning(
+        Harm.None,
         "A rollback that copies everything will fail because of {objects}"
     );
     public static readonly Rule OlderRecipeLacksDefiners = Rule.Warning(
+        Harm.None,
         "The older release has the recipe of 0.4.0, so a rollback that copies everything can fail at these views: {views}.",
         "Drop them before such a rollback, and create them again afterwards."
     );
@@ -34,6 +36,7 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
         "The copy is logical, because {reason}. It cannot take {objects}"
     );
     public static readonly Rule CopyIsLogical = Rule.Warning(
+        Harm.None,
         "The copy is logical, because {reason}.",
         "A physical copy is faster, and lets schema changes continue."
     );
@@ -43,6 +46,7 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
     );
 
     public static readonly Rule CopyLocksTables = Rule.Warning(
+        Harm.None,
         "The copy blocks writes to these tables, and fails if that takes more than {seconds} s: {tables}.",
         "MYSQL_LOCK_SECONDS sets that limit."
     );

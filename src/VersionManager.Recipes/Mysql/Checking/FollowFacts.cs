@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Checking;
 
@@ -10,7 +10,7 @@ namespace VersionManager.Recipes.Mysql.Checking;
 /// <param name="AlwaysCopies">Whether MYSQL_FULL_COPY is set.</param>
 internal sealed record FollowFacts(FollowerSpace Space, List<string> NewPlugins, bool AlwaysCopies)
 {
-    public static readonly Rule NoQuickRollback = Rule.Warning("There will be no quick rollback, because {reason}.");
+    public static readonly Rule NoQuickRollback = Rule.Warning(Harm.None, "There will be no quick rollback, because {reason}.");
 
     public static FollowFacts Observe(ServerPair servers, long copiedBytes)
     {

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using MySqlConnector;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Checking;
 

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Checking;
 

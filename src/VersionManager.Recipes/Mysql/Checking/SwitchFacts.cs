@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Checking;
 

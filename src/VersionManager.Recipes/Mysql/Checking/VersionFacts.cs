@@ -1,8 +1,8 @@
 using System.Globalization;
 using MySqlConnector;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Checking;
 
@@ -52,9 +52,11 @@ internal sealed record VersionFacts(
         "Change those columns to BIGINT."
     );
     public static readonly Rule NonUniqueForeignKey = Rule.Warning(
+        Harm.None,
         "Schema changes need restrict_fk_on_non_standard_key = OFF for the foreign keys of {tables}."
     );
     public static readonly Rule ReservedWord = Rule.Warning(
+        Harm.None,
         "{word} becomes a reserved word, which queries must quote: {tables}."
     );
     public static readonly Rule ShortUuidGoesBack = Rule.Refusal(
@@ -63,6 +65,7 @@ internal sealed record VersionFacts(
     );
 
     public static readonly Rule CollationsChange = Rule.Warning(
+        Harm.None,
         "{target} has character_set_collations, so new tables can get other collations than in the version that follows it.",
         "A rollback then copies everything. Leave the option empty until you no longer need one."
     );

@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Copying;
 
@@ -7,12 +7,15 @@ namespace VersionManager.Recipes.Mysql.Copying;
 internal sealed record SettingFacts(Variables Source, Variables Target, bool IsForward)
 {
     public static readonly Rule RemovedVariable = Rule.Warning(
+        Harm.None,
         "Version {target} has no variable {name}, which is set in {source}."
     );
     public static readonly Rule PersistedOverride = Rule.Warning(
+        Harm.None,
         "The release's {name} has no effect unless you run RESET PERSIST {name} before the switch."
     );
     public static readonly Rule RoleOptionDiffers = Rule.Warning(
+        Harm.None,
         "The option files differ in {name}.",
         "It stays as it is until {target} restarts."
     );
@@ -20,7 +23,7 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
         "The release lacks an option that restricts access, which changes {change}.",
         "State it in the my.cnf of version {target}, with either value."
     );
-    public static readonly Rule SettingChanges = Rule.Warning("The setting changes: {change}.");
+    public static readonly Rule SettingChanges = Rule.Warning(Harm.None, "The setting changes: {change}.");
     public static readonly Rule DefaultsChange = Rule.Fact(PlanTopic.Clients, "Defaults change: {changes}.");
 
     public static SettingFacts Observe(ServerPair servers) =>

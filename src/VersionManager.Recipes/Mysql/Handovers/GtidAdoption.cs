@@ -1,7 +1,7 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
@@ -18,6 +18,7 @@ internal static class GtidAdoption
     private static readonly string[] Modes = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];
 
     public static readonly Rule GtidConsistency = Rule.Warning(
+        Harm.None,
         "With enforce_gtid_consistency, a transaction fails if it changes both InnoDB and MyISAM or MEMORY tables. So does "
             + "CREATE TABLE ... SELECT outside InnoDB, and without binlog_format = ROW, CREATE TEMPORARY TABLE in a transaction.",
         "To find such statements in the error log, run with enforce_gtid_consistency = WARN first."

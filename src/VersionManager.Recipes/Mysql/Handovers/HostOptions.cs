@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 

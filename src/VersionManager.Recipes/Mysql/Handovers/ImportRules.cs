@@ -1,9 +1,9 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
@@ -62,22 +62,27 @@ internal static class ImportRules
         "Rename them with RENAME USER."
     );
     public static readonly Rule OtherPortsClose = Rule.Warning(
+        Harm.None,
         "Only port {port} stays open.",
         "The X Protocol and the administrative port do not."
     );
     public static readonly Rule EnvironmentLost = Rule.Warning(
+        Harm.None,
         "The guest does not get the unit's TZ or LD_PRELOAD.",
         "Set them with Set-AppSetting."
     );
     public static readonly Rule ExternalLogin = Rule.Warning(
+        Harm.None,
         "A guest lacks the host's passwords, keytab and login daemons, so these users may be denied: {users}.",
         "Give them a password in the server."
     );
     public static readonly Rule PurgeDeletesData = Rule.Warning(
+        Harm.None,
         "Purging the package {package}, also by 'apt autoremove --purge', can delete {folders}.",
         "It asks only about /var/lib/mysql."
     );
     public static readonly Rule TaskLimit = Rule.Warning(
+        Harm.None,
         "max_connections is {value}, but a guest's limit of {limit} processes and threads allows about {count} connections.",
         "The limit cannot be raised, and hooks also fail when it is reached. Lower max_connections."
     );

@@ -1,9 +1,9 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 

@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Instance;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
@@ -7,6 +7,7 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 internal static class MariaDbSettings
 {
     public static readonly Rule BinaryLogStarts = Rule.Warning(
+        Harm.None,
         "A switch needs the binary log. It makes commits slower, and grows in the data directory until it expires.",
         "Check the free space, or lower expire_logs_days."
     );

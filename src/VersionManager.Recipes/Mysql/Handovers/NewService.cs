@@ -1,8 +1,8 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
@@ -29,6 +29,7 @@ internal sealed record NewService(string Name, string Program, HostServer Server
         "Install that version on the host, or switch to a release with the host's version."
     );
     public static readonly Rule TimeZoneChanges = Rule.Warning(
+        Harm.None,
         "The system time zone changes from {zone}.",
         "Set TZ in a drop-in of {unit} first."
     );

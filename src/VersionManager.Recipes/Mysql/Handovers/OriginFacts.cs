@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
@@ -40,6 +40,7 @@ internal sealed record OriginFacts(
         "Upgrade the host, or install the server package of {running}. Then export again."
     );
     public static readonly Rule HostUpgradesData = Rule.Warning(
+        Harm.None,
         "The host has MariaDB {installed}, which upgrades the data of {running} in place, with no way back.",
         "Switch to a release with {installed} first."
     );
@@ -52,6 +53,7 @@ internal sealed record OriginFacts(
         "Add them to its option files."
     );
     public static readonly Rule HostOptionsReturn = Rule.Warning(
+        Harm.None,
         "The host's option files also set these, which the release does not: {names}."
     );
 

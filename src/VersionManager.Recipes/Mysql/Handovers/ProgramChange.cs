@@ -2,7 +2,6 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
@@ -21,6 +21,7 @@ internal sealed record RestartFacts(SetVariable[] Variables, long? ConnectRetry)
     private const string Retry = "SELECT connect_retry FROM mysql.slave_master_info WHERE channel_name = '' AND host <> ''";
 
     public static readonly Rule SlowReconnect = Rule.Warning(
+        Harm.None,
         "After its primary's restart, this replica may take {seconds} s to reconnect, and semi-synchronous commits wait for it.",
         "Lower SOURCE_CONNECT_RETRY first; in MariaDB, MASTER_CONNECT_RETRY."
     );

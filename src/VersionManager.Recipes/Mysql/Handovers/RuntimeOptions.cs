@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
@@ -39,6 +39,7 @@ internal sealed record RuntimeOptions(ChangedVariable[] Variables)
     ];
 
     public static readonly Rule VariableResets = Rule.Warning(
+        Harm.None,
         "The restart resets these variables, which were changed at run time: {names}.",
         "Put them into an option file, or set them again."
     );

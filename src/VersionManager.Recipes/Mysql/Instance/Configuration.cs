@@ -1,6 +1,7 @@
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Instance;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Mysql.Instance;
 
@@ -10,6 +10,7 @@ namespace VersionManager.Recipes.Mysql.Instance;
 internal sealed partial class LogFiles(Dictionary<string, string> stated, string[] state)
 {
     public static readonly Rule LogsMoveToData = Rule.Warning(
+        Harm.None,
         "{folder} is not among this release's state folders, so its logs are in the data directory.",
         "To keep them there, add that folder to -State."
     );

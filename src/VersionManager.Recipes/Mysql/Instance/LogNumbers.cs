@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Win32.SafeHandles;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Instance;
 
@@ -15,10 +15,12 @@ namespace VersionManager.Recipes.Mysql.Instance;
 internal sealed class LogNumbers(StateFolder state, Session server)
 {
     public static readonly Rule BinaryLogsRenamed = Rule.Warning(
+        Harm.None,
         "The earlier binary logs of this version are now {files}, and do not expire.",
         "Delete them when you no longer need them."
     );
     public static readonly Rule OlderRecipeReusesLogNumbers = Rule.Warning(
+        Harm.None,
         "The older release has the recipe of 0.5.0 or earlier, so its binary logs can have the same names as the newer one's.",
         "If a job archives them, give it a new folder."
     );

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Checking;
@@ -5,7 +6,6 @@ using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Phases;
 

@@ -4,7 +4,6 @@ using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Phases;
 

@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Mysql.Servers;
 
@@ -28,6 +28,7 @@ internal static class InvokerViews
         """;
 
     public static readonly Rule CodeRunsAsSuperuser = Rule.Warning(
+        Harm.None,
         "Views call these SQL SECURITY INVOKER functions, which MariaDB's upgrade, dump and replication can run "
             + "with all privileges: {functions}.",
         "Review them first, or run ALTER FUNCTION name SQL SECURITY DEFINER."

@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Mysql.Servers;
 
@@ -40,18 +40,22 @@ internal static class KnownIssues
             + "https://dev.mysql.com/doc/relnotes/mysql/8.0/en/news-8-0-38.html"
     );
     public static readonly Rule InstantColumnClone = Rule.Warning(
+        Harm.None,
         "MySQL {version} can recover a clone wrongly if columns are moved instantly during the copy.",
         "Postpone such changes of: {tables}. See " + $"{Percona}/8.0.37-29.html"
     );
     public static readonly Rule InstantColumnCrash = Rule.Warning(
+        Harm.None,
         "MySQL {version} can crash on writes after instant changes of columns, also while it follows.",
         $"{Rebuild} See {Percona}/8.0.40-31.html"
     );
     public static readonly Rule TableWithoutKey = Rule.Warning(
+        Harm.None,
         "MySQL {version} can stop replicating a table without a key, and the pause compares it as a whole.",
         "Add a primary key to: {tables}. See " + $"{Percona}/8.0.41-32.html"
     );
     public static readonly Rule InstantColumnCorruption = Rule.Warning(
+        Harm.None,
         "MySQL {version} can corrupt tables that got a column instantly before 8.0.29.",
         $"{Rebuild} See {Percona}/8.0.32-24.html"
     );

@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Checking;
 
@@ -45,13 +45,15 @@ internal static partial class BackupCheck
         "pgBackRest fails with PostgreSQL {major} in the newer guest",
         "({error})"
     );
-    public static readonly Rule ArchivingAtRisk = Rule.Warning("Archiving may fail after the rollback: {cause}");
+    public static readonly Rule ArchivingAtRisk = Rule.Warning(Harm.None, "Archiving may fail after the rollback: {cause}");
     public static readonly Rule StanzaUpgrade = Rule.Warning(
+        Harm.None,
         "The switch upgrades pgBackRest's stanza to version {version}, so no backup may run meanwhile.",
         "Take a full backup afterwards, with pg1-path={data}. That must run in the guest, unless the host has the data at this "
             + "path."
     );
     public static readonly Rule HostClientsTooOld = Rule.Warning(
+        Harm.None,
         "The host's pg_dump and pg_basebackup are version {client}, and will refuse this server.",
         "Have backup jobs run {bin}/pg_dump -h {socket}, with Invoke-VmGuest if only the release has it. "
             + "Or, on Debian, install postgresql-client-{major} and put "

@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Checking;
 
@@ -34,19 +34,23 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
         "(change the identity or the publication)"
     );
     public static readonly Rule SystemUserColumn = Rule.Warning(
+        Harm.None,
         "column {table}.system_user has the name of a function since PostgreSQL 16",
         "(rename it)"
     );
     public static readonly Rule SystemUserColumnInUse = Rule.Refusal(SystemUserColumn.Text, SystemUserColumn.Remedy);
     public static readonly Rule ReservedSchema = Rule.Refusal("schema vmproxy_cutover has a name that the recipe uses");
     public static readonly Rule StoredLexemes = Rule.Warning(
+        Harm.None,
         "PostgreSQL {major} may stem some words differently, so searches can miss values of {columns}",
         "(compute them again after the switch)"
     );
     public static readonly Rule GeneratedLexemes = Rule.Warning(
+        Harm.None,
         "PostgreSQL {major} may stem some words differently, and computes {columns} again"
     );
     public static readonly Rule RefreshWithoutSearchPath = Rule.Warning(
+        Harm.None,
         "PostgreSQL {major} refreshes {views} without a search path, which fails if {function} has an unqualified name",
         "(run ALTER FUNCTION {function} SET search_path FROM CURRENT)"
     );
@@ -54,26 +58,29 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
         "{object} cannot be computed without a search path, because {error}",
         "(run ALTER FUNCTION {function} SET search_path FROM CURRENT)"
     );
-    public static readonly Rule NeedsSearchPathTolerated = Rule.Warning(NeedsSearchPath.Text, NeedsSearchPath.Remedy);
+    public static readonly Rule NeedsSearchPathTolerated = Rule.Warning(Harm.None, NeedsSearchPath.Text, NeedsSearchPath.Remedy);
     public static readonly Rule ViolatedCheck = Rule.Refusal(
         "{constraint} rejects existing rows, which stops a logical copy, and a rollback that copies everything",
         "(add it again with NOT VALID)"
     );
-    public static readonly Rule ViolatedCheckTolerated = Rule.Warning(ViolatedCheck.Text, ViolatedCheck.Remedy);
+    public static readonly Rule ViolatedCheckTolerated = Rule.Warning(Harm.None, ViolatedCheck.Text, ViolatedCheck.Remedy);
     public static readonly Rule ViolatedCheckInPause = Rule.Refusal(
         "{constraint} rejects existing rows, which the pause must copy",
         "(correct them, or drop the constraint)"
     );
     public static readonly Rule CheckReadsTable = Rule.Warning(
+        Harm.None,
         "{constraint} reads another table, which a logical copy or a rollback may not have loaded yet",
         "(use a trigger)"
     );
     public static readonly Rule UnvalidatedDomain = Rule.Warning(
+        Harm.None,
         "{constraint} is NOT VALID, so a row that violates it can stop the switch or reverse replication",
         "(validate or drop it)"
     );
 
     public static readonly Rule CodeRunsAsSuperuser = Rule.Warning(
+        Harm.None,
         "functions of the roles {roles} in checks, indexes or generated columns run as a superuser in {steps}",
         "(review them first, or drop what calls them)"
     );

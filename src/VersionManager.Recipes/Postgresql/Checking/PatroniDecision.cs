@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Checking;
 
@@ -44,13 +44,16 @@ internal sealed class PatroniDecision(SwitchRequest request, PatroniFacts facts)
         "(install {needed} or newer)"
     );
     public static readonly Rule PatroniScopeChanges = Rule.Warning(
+        Harm.None,
         "Version {version} has its own Patroni scope, which SHOW cluster_name gives after the switch.",
         "Pass it to patronictl, and to programs that read the leader key, such as vip-manager. The REST port follows by itself."
     );
     public static readonly Rule PatroniWeakensFence = Rule.Warning(
+        Harm.None,
         "Patroni controls synchronous commits, so the stale version can acknowledge a BEGIN READ WRITE from inside its guest."
     );
     public static readonly Rule PatroniOverridesRelease = Rule.Warning(
+        Harm.None,
         "Patroni overrides these settings of the release: {settings}."
     );
 

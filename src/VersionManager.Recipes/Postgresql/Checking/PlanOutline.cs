@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Checking;
 

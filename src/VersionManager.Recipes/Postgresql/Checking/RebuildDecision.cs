@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Settings;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Checking;
 
@@ -16,7 +16,7 @@ internal static class RebuildDecision
         "The rebuild of version {version} has failed: {error}.",
         "Run Sync-AppVersion -Data again."
     );
-    public static readonly Rule RollbackWillBeRefused = Rule.Warning("A rollback will be refused: {cause}");
+    public static readonly Rule RollbackWillBeRefused = Rule.Warning(Harm.None, "A rollback will be refused: {cause}");
 
     private static readonly Rule[] OfSwitchOnly =
     [

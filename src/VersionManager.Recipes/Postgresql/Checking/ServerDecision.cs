@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Settings;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Checking;
 
@@ -23,6 +23,7 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
     public static readonly Rule PgoutputNotAllowed = Rule.Refusal("add pgoutput to output_plugin_libraries on the {server}");
     public static readonly Rule ReplicationLimit = Rule.Refusal("set {setting} to at least {number} on the {server}");
     public static readonly Rule RollbackNeedsSetting = Rule.Warning(
+        Harm.None,
         "Going back will be refused until {setting} is {value} on the {which} version."
     );
     public static readonly Rule ClosedDatabase = Rule.Refusal("database {name} does not allow connections");
@@ -38,6 +39,7 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
         "(commit it or roll it back)"
     );
     public static readonly Rule EndsReverseReplication = Rule.Warning(
+        Harm.None,
         "The copy ends the reverse replication to the version before the source.",
         "A rollback to it then copies everything."
     );
@@ -53,10 +55,12 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
         "the membership of {member} in {role} has INHERIT or SET options, which the target lacks"
     );
     public static readonly Rule CreateRoleNarrows = Rule.Warning(
+        Harm.None,
         "Since PostgreSQL 16, CREATEROLE no longer lets {roles} alter, drop or grant existing roles.",
         "Grant those WITH ADMIN OPTION before the switch."
     );
     public static readonly Rule CreateRoleWidens = Rule.Warning(
+        Harm.None,
         "Before PostgreSQL 16, CREATEROLE lets {roles} join any role but a superuser, and so run programs on the server.",
         "Unless they had that right before the upgrade, run ALTER ROLE ... NOCREATEROLE first."
     );
@@ -77,6 +81,7 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
         "(reset default_transaction_read_only)"
     );
     public static readonly Rule FenceWeakened = Rule.Warning(
+        Harm.None,
         "ALTER SYSTEM, ROLE or DATABASE has turned off {settings}, so the stale version can acknowledge a BEGIN READ WRITE "
             + "from inside its guest."
     );

@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Postgresql.Collations;
 
@@ -38,6 +38,7 @@ internal static class CollationDecision
             + "The repair continues when you have made a change and disconnected, or at the next start."
     );
     public static readonly Rule StandbySortsDifferently = Rule.Warning(
+        Harm.None,
         "Version {version} is a standby, and cannot rebuild its indexes for the changed {libraries}.",
         "Queries can miss rows until its primary has the same libraries and has restarted. If you promote it, restart it."
     );
@@ -46,14 +47,17 @@ internal static class CollationDecision
         $"Restore the libraries. Or add '{Accepted}' to POSTGRES_ACCEPT_CHANGES, and switch to a new version at once."
     );
     public static readonly Rule IndexesNotRebuilt = Rule.Warning(
+        Harm.None,
         "Version {version} runs with indexes from before the change of {libraries}, so queries can miss rows.",
         "Run Restart-AppVersion, or under Patroni switch to a new version. Either rebuilds them."
     );
     public static readonly Rule HostLibrariesReplaced = Rule.Warning(
+        Harm.None,
         "The host has replaced the C library, ICU or locales, and version {version} still uses the old ones.",
         "If they sort differently, its next start rebuilds indexes while clients wait. Run Restart-AppVersion at a quiet time."
     );
     public static readonly Rule StaleCollationVersion = Rule.Warning(
+        Harm.None,
         "In version {version}, another library has sorted the indexes of database {names}, so queries can miss rows.",
         "A copy gets new ones. In that version, connect to {first} and run 'REINDEX DATABASE {first}; "
             + "ALTER DATABASE {first} REFRESH COLLATION VERSION' in psql. Repeat that for each database."

@@ -1,7 +1,8 @@
 using Microsoft.Win32.SafeHandles;
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Collations;
 

@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -65,10 +65,12 @@ internal static class ConsumerDecision
         SlotRepeats.Remedy
     );
     public static readonly Rule SlotRenamed = Rule.Warning(
+        Harm.None,
         "Replication slot {name} continues as {other}.",
         "Restart its consumer on that slot, without a stored position."
     );
     public static readonly Rule SlotContinues = Rule.Warning(
+        Harm.None,
         "Replication slot {name} continues at its confirmed position.",
         "Unconfirmed transactions arrive again, with other LSNs and without logical messages. The consumer must not filter by "
             + "origin, or it misses them. It also sees the schema vmproxy_cutover. A rollback is refused until "

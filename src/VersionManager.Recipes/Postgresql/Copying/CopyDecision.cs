@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -12,6 +12,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
         "In rare cases {release} {effect}. The copy then fails or is repaired."
     );
     public static readonly Rule CountersRepeat = Rule.Warning(
+        Harm.None,
         "The target's {counters} are {lag} lower, so clients that store them will see them repeat."
     );
     public static readonly Rule StoredCounters = Rule.Refusal(
@@ -23,6 +24,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
         "(name wal_positions in POSTGRES_ACCEPT_CHANGES)"
     );
     public static readonly Rule RollbackLowersWalPositions = Rule.Warning(
+        Harm.None,
         $"Going back will be refused, because {StoredWalPositions.Text}",
         $"{StoredWalPositions.Remedy}."
     );
@@ -31,6 +33,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
         "(use regclass, regtype or regrole, or name object_ids in POSTGRES_ACCEPT_CHANGES)"
     );
     public static readonly Rule RollbackChangesOids = Rule.Warning(
+        Harm.None,
         $"A rollback that copies everything will be refused, because {StoredOids.Text}",
         $"{StoredOids.Remedy}."
     );

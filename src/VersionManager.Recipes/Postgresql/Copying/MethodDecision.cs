@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -8,24 +8,35 @@ internal static class MethodDecision
 {
     public static readonly Rule PhysicalCopyImpossible = Rule.Refusal("POSTGRES_COPY_METHOD is physical, but {obstacle}.");
     public static readonly Rule SlowerCopy = Rule.Warning(
+        Harm.None,
         "The copy is a dump and restore, which is slower than pg_upgrade, because {obstacle}."
     );
-    public static readonly Rule ReverseReplicationUnsafe = Rule.Warning("A rollback will copy everything, because {bug}.");
+    public static readonly Rule ReverseReplicationUnsafe = Rule.Warning(
+        Harm.None,
+        "A rollback will copy everything, because {bug}."
+    );
     public static readonly Rule ReverseReplicationEnded = Rule.Warning(
+        Harm.None,
         "The rollback copies everything. Reverse replication has ended, because {reason}."
     );
     public static readonly Rule ManyLargeObjects = Rule.Warning(
+        Harm.None,
         "The rollback copies everything, because the large objects written in database {name} exceed POSTGRES_PAUSE_COPY_MB."
     );
     public static readonly Rule LargeRefreshedViews = Rule.Warning(
+        Harm.None,
         "The rollback copies everything, because the materialized views refreshed in database {name} exceed "
             + "POSTGRES_PAUSE_COPY_MB."
     );
-    public static readonly Rule NoQuickRollback = Rule.Warning("There will be no quick rollback, because {reason}.");
+    public static readonly Rule NoQuickRollback = Rule.Warning(Harm.None, "There will be no quick rollback, because {reason}.");
     public static readonly Rule FollowerRejectsChange = Rule.Warning(
+        Harm.None,
         "The rollback copies everything, because version {version} {reason}."
     );
-    public static readonly Rule FollowerStalls = Rule.Warning("The rollback waits for version {version}, which {reason}.");
+    public static readonly Rule FollowerStalls = Rule.Warning(
+        Harm.None,
+        "The rollback waits for version {version}, which {reason}."
+    );
 
     public static Finding[] Upgrade(string method, string? obstacle) =>
         (method == "physical" ? PhysicalCopyImpossible : SlowerCopy).When(obstacle is not null, obstacle);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
@@ -7,7 +8,6 @@ using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Copying;

@@ -1,9 +1,9 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Settings;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -21,6 +21,7 @@ internal sealed class TablespaceDecision(ServerDisks source, ServerDisks target,
         "the copy of tablespace {names} needs {size}, but only {free} are free on its file system"
     );
     public static readonly Rule OtherVersionsTablespaces = Rule.Warning(
+        Harm.None,
         "{folders} hold tablespaces of other versions.",
         "Delete those of versions whose state you have removed."
     );

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.HostEdits;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -21,18 +21,22 @@ internal static partial class AccessImport
         "Add that address to listen_addresses and restart the server, or install the node again with {served} as its -Address."
     );
     public static readonly Rule PortOpensWider = Rule.Warning(
+        Harm.None,
         "The port also opens at {addresses}, because a guest serves every address of its node.",
         "Restrict it in the host's firewall."
     );
     public static readonly Rule PamLogin = Rule.Warning(
+        Harm.None,
         MayStop + "a guest has neither the passwords of the host's users nor its daemons."
     );
     public static readonly Rule LocalLoginServer = Rule.Warning(
+        Harm.None,
         MayStop + "a guest cannot reach the host's own ident, LDAP or RADIUS server."
     );
-    public static readonly Rule Ipv6LoopbackRule = Rule.Warning(MayStop + "clients of ::1 appear as 127.0.0.1.");
+    public static readonly Rule Ipv6LoopbackRule = Rule.Warning(Harm.None, MayStop + "clients of ::1 appear as 127.0.0.1.");
 
     public static readonly Rule SameHostRule = Rule.Warning(
+        Harm.None,
         MayStop + "in a guest, '{keyword}' knows only loopback and the node's address.",
         "Name the addresses instead."
     );
@@ -42,6 +46,7 @@ internal static partial class AccessImport
         "Name the addresses instead."
     );
     public static readonly Rule KerberosLogin = Rule.Warning(
+        Harm.None,
         MayStop + "a guest lacks /etc/krb5.keytab.",
         "Keep the server's key in a keytab of its own."
     );

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.HostEdits;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -22,13 +22,16 @@ internal static partial class ClusterImport
         "Make them alike, and reload or restart the servers."
     );
     public static readonly Rule SynchronousNamesAdopted = Rule.Warning(
+        Harm.None,
         "The standby gets its primary's synchronous_standby_names.",
         "Change that setting when you promote it."
     );
     public static readonly Rule OwnRulesAdopted = Rule.Warning(
+        Harm.None,
         "The host's own clients of its network address get the rules that pg_hba.conf has for the primary's address."
     );
     public static readonly Rule ReplicasLeftOut = Rule.Warning(
+        Harm.None,
         "The primary has replicas or physical slots that this command does not import ({count}).",
         "A switch refuses them."
     );
@@ -49,6 +52,7 @@ internal static partial class ClusterImport
         "Move it to /etc."
     );
     public static readonly Rule RestoreCommandFolder = Rule.Warning(
+        Harm.None,
         "restore_command may need a folder that you must share with Set-AppFolder."
     );
 

@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -19,13 +19,18 @@ internal static class ExportPlan
         "Export the primary first, and let the standby catch up."
     );
     public static readonly Rule NoStartAtBoot = Rule.Warning(
+        Harm.None,
         "Nothing starts the server at boot.",
         "Add a service that starts it with the configuration in {folder}, as the user {user}."
     );
     public static readonly Rule VariablesLostAtExport = Rule.Warning(
+        Harm.None,
         "The server loses these variables, unless you give them to its new service: {names}."
     );
-    public static readonly Rule PsqlNeedsPort = Rule.Warning("psql needs -p {port} until you drop the cluster {cluster}.");
+    public static readonly Rule PsqlNeedsPort = Rule.Warning(
+        Harm.None,
+        "psql needs -p {port} until you drop the cluster {cluster}."
+    );
 
     public static (HostPlan Plan, List<Finding> Findings) Decide(ExportFacts facts)
     {

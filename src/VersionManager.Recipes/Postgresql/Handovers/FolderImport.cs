@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -9,18 +9,26 @@ internal static class FolderImport
 {
     public static readonly Rule ForeignDataLink = Rule.Refusal("{link} leads to {folder}, which does not belong to {user}.");
     public static readonly Rule WalFolderKept = Rule.Warning(
+        Harm.None,
         "The WAL stays in {folder}, but later versions keep theirs with their data."
     );
     public static readonly Rule ArchiverFolders = Rule.Warning(
+        Harm.None,
         "The archiver can write only to the shared folders.",
         "Share any other that it needs with Set-AppFolder, and check pg_stat_archiver afterwards."
     );
-    public static readonly Rule Syslog = Rule.Warning("A guest cannot reach syslog.", "Add stderr to log_destination.");
+    public static readonly Rule Syslog = Rule.Warning(
+        Harm.None,
+        "A guest cannot reach syslog.",
+        "Add stderr to log_destination."
+    );
     public static readonly Rule CertificateInData = Rule.Warning(
+        Harm.None,
         "Later versions do not see {file} in the data directory.",
         $"Give their releases a copy outside {HostPaths.Home}."
     );
     public static readonly Rule HiddenHomeFile = Rule.Warning(
+        Harm.None,
         "The server and its archiver no longer see {file}.",
         "The host's programs still do."
     );

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
-using VersionManager.Recipes.Rules;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -22,20 +22,24 @@ internal static partial class ImportPlan
     public static readonly Rule NoServiceManager = Rule.Refusal(
         "Without systemd, only a cluster of Debian's pg_createcluster is supported."
     );
-    public static readonly Rule VariablesLostAtImport = Rule.Warning("The server loses these variables: {names}.");
+    public static readonly Rule VariablesLostAtImport = Rule.Warning(Harm.None, "The server loses these variables: {names}.");
     public static readonly Rule LocalSubscription = Rule.Warning(
+        Harm.None,
         "A subscription cannot reach another program of this host.",
         "Check pg_stat_subscription."
     );
     public static readonly Rule SubscriptionBlocksSwitch = Rule.Warning(
+        Harm.None,
         "A switch to another version is refused while the server has a subscription.",
         "Drop it for the switch, while its publisher takes no writes, and create it again with copy_data = false."
     );
     public static readonly Rule ClusterBackups = Rule.Warning(
+        Harm.None,
         "pg_backupcluster works until a switch to another major version.",
         $"Its config.tar.gz gets lines marked '{ServerLock.Tag}', which you must undo before pg_restorecluster."
     );
     public static readonly Rule PasswordInRelease = Rule.Warning(
+        Harm.None,
         "The configuration seems to hold a password, which the release's files will show."
     );
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -11,11 +11,16 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 internal static partial class ParameterImport
 {
     public static readonly Rule ReplicasKept = Rule.Warning(
+        Harm.None,
         "Replicas and slots are kept, but a switch refuses them unless you import the standbys in this command.",
         "Suspend automatic failover during a handover."
     );
-    public static readonly Rule HugePages = Rule.Warning("With huge_pages = on, vm.nr_hugepages must suffice for two versions.");
+    public static readonly Rule HugePages = Rule.Warning(
+        Harm.None,
+        "With huge_pages = on, vm.nr_hugepages must suffice for two versions."
+    );
     public static readonly Rule ManyConnections = Rule.Warning(
+        Harm.None,
         "A guest has at most 4096 processes, which limits max_connections."
     );
     public static readonly Rule IoUring = Rule.Refusal(
@@ -23,9 +28,10 @@ internal static partial class ParameterImport
         "Set it to worker, and restart the server."
     );
     public static readonly Rule LimitKeptByAlterSystem = Rule.Warning(
+        Harm.None,
         "ALTER SYSTEM keeps {name} at {value}. A switch may need {needed}."
     );
-    public static readonly Rule PendingEdit = Rule.Warning("The edited setting {name} takes effect.");
+    public static readonly Rule PendingEdit = Rule.Warning(Harm.None, "The edited setting {name} takes effect.");
 
     /// <summary>The values of defaults.conf and the start hook.</summary>
     public static readonly Dictionary<string, string> Defaults = new()

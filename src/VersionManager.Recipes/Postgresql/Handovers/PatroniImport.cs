@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -34,11 +34,16 @@ internal static partial class PatroniImport
         "Patroni's cluster has {count} members. Import all of them in one command."
     );
     public static readonly Rule PatroniRulesIgnored = Rule.Warning(
+        Harm.None,
         "Changes to pg_hba and pg_ident in Patroni's configuration will have no effect.",
         "Edit the host's pg_hba.conf and pg_ident.conf instead."
     );
-    public static readonly Rule PatroniSlotsAtImport = Rule.Warning("A switch will refuse Patroni's permanent slots: {slots}.");
+    public static readonly Rule PatroniSlotsAtImport = Rule.Warning(
+        Harm.None,
+        "A switch will refuse Patroni's permanent slots: {slots}."
+    );
     public static readonly Rule HandoverEmptiesUnlogged = Rule.Warning(
+        Harm.None,
         "Patroni starts a leader through recovery, which empties its unlogged tables."
     );
 

@@ -1,9 +1,9 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Pooling;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -22,10 +22,12 @@ internal sealed record PoolerImport(
 )
 {
     public static readonly Rule PoolerNotPaused = Rule.Warning(
+        Harm.None,
         "Switches and restarts will not pause the PgBouncer at port {port}, because {reason}.",
         "Use pool_mode = transaction, and set PGBOUNCER_HOST, PGBOUNCER_USER and PGBOUNCER_PASSWORD for one of its admin_users."
     );
     public static readonly Rule PoolerEnds = Rule.Warning(
+        Harm.None,
         "The PgBouncer at port {port} stops with the export.",
         "Move its clients to the server's own port or to a PgBouncer of the host first."
     );

@@ -1,8 +1,8 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -10,6 +10,7 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 internal static class ReloadImport
 {
     public static readonly Rule HostEditsIgnored = Rule.Warning(
+        Harm.None,
         "Edits of the host's configuration will have no effect and a reload will fail, because a guest may not see {file}.",
         "Move it to /etc, or to a folder of its own."
     );

@@ -1,5 +1,6 @@
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.Settings;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 

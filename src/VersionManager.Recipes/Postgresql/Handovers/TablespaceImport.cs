@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -11,6 +11,7 @@ internal static class TablespaceImport
     public const string NewFolders = "IMPORT_TABLESPACE_FOLDERS";
 
     public static readonly Rule TablespaceKept = Rule.Warning(
+        Harm.None,
         "The tablespace in {folder} is kept, but a switch to another version refuses it while the server has standbys."
     );
 

@@ -1,8 +1,8 @@
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Instance;

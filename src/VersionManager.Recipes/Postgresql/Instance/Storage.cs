@@ -2,7 +2,6 @@ using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Instance;
 

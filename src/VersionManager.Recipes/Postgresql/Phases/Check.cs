@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
@@ -9,7 +10,6 @@ using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Pooling;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
 
@@ -34,6 +34,7 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         CopyMethod method = Examine();
         if (_cutover.IsRebuild)
             _findings = [.. CheckRebuild(), .. _findings.Select(RebuildDecision.Relax)];
+        _findings = [.. _hook.Consent.Judge(_findings)];
         if (_findings.Texts(Severity.Refusal) is [_, ..] refusals)
         {
             // The last line is truncated for display, so the hook's output also lists the findings.

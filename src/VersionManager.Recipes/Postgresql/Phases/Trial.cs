@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Catalogs;
@@ -6,7 +7,6 @@ using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Verifying;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
 

@@ -1,7 +1,7 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Pooling;
 
@@ -13,6 +13,7 @@ internal sealed class Pooler(Options options)
         "Set pool_mode = transaction."
     );
     public static readonly Rule PoolerDown = Rule.Warning(
+        Harm.None,
         "POOLER_PORT is set, but no PgBouncer runs yet.",
         "It needs an active release of this module's recipe. Get-AppTraffic shows other causes."
     );

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Pooling;
 
@@ -14,26 +14,32 @@ namespace VersionManager.Recipes.Postgresql.Pooling;
 internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUsers = "")
 {
     public static readonly Rule PoolerRejects = Rule.Warning(
+        Harm.None,
         "PgBouncer cannot apply the lines {lines} of pg_hba_file_rules, and rejects their clients.",
         "Use IP addresses and passwords, or connect those clients to the server's own port."
     );
     public static readonly Rule PoolerNotAdmitted = Rule.Warning(
+        Harm.None,
         "PgBouncer logs in from 127.0.0.1 with its client's password, which pg_hba.conf does not allow for every role.",
         "Add 'host all all 127.0.0.1/32 scram-sha-256'."
     );
     public static readonly Rule PoolerNeedsPasswords = Rule.Warning(
+        Harm.None,
         "Clients that the lines {lines} of pg_hba_file_rules trust can fail behind PgBouncer, whose login needs their password.",
         "Give those clients a password rule, or connect them to the server's own port."
     );
     public static readonly Rule PoolerRulesInvalid = Rule.Warning(
+        Harm.None,
         "pg_hba.conf has an error, so PgBouncer keeps its earlier rules, or admits nobody.",
         "pg_hba_file_rules shows the error."
     );
     public static readonly Rule PoolerWithoutTls = Rule.Warning(
+        Harm.None,
         "PgBouncer cannot read the server's TLS key, and rejects all clients.",
         "Use a key without a passphrase."
     );
     public static readonly Rule PoolerRejectsSecrets = Rule.Warning(
+        Harm.None,
         "PgBouncer cannot use the stored passwords of the roles {roles}, and rejects their clients.",
         "Set those passwords again with psql's \\password."
     );

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Pooling;
 
@@ -19,6 +19,7 @@ internal static partial class PoolerFiles
         Key = $"{Folder}/server.key";
 
     public static readonly Rule PoolerWithoutPreparedStatements = Rule.Warning(
+        Harm.None,
         "PgBouncer before 1.22 cannot pool prepared statements, which JDBC and psycopg 3 use from a query's fifth run.",
         "Set their prepareThreshold=0 or prepare_threshold=None, or set POOLER_PROGRAM to a newer PgBouncer."
     );

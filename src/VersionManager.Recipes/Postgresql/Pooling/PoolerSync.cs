@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Pooling;
 
@@ -10,7 +11,10 @@ namespace VersionManager.Recipes.Postgresql.Pooling;
 /// <remarks>PgBouncer's auth_query would need a role and a function in the operator's databases.</remarks>
 internal sealed class PoolerSync(Options options)
 {
-    public static readonly Rule PoolerStale = Rule.Warning("PgBouncer's roles and access rules are not updated: {error}");
+    public static readonly Rule PoolerStale = Rule.Warning(
+        Harm.None,
+        "PgBouncer's roles and access rules are not updated: {error}"
+    );
 
     private const string IsDatabaseWanted = """
         SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database d ON d.oid = objid

@@ -1,8 +1,8 @@
 using System.Text.Unicode;
 using Npgsql;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Servers;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Settings;
 
@@ -20,18 +20,22 @@ internal static partial class AccessDecision
         "(list the names instead)"
     );
     public static readonly Rule RollbackAdmitsEverybody = Rule.Warning(
+        Harm.None,
         "Going back will be refused, because version {version} admits more clients, unless POSTGRES_ACCEPT_CHANGES has "
             + "pg_hba.conf."
     );
     public static readonly Rule LoopbackOpensToHost = Rule.Warning(
+        Harm.None,
         "In version {version}, rules for loopback apply to every user of the host, not only inside the guest: {rules}."
     );
     public static readonly Rule LoopbackTrustsHost = Rule.Warning(
+        Harm.None,
         LoopbackOpensToHost.Text,
         "With trust they need no password. Remove such rules first."
     );
-    public static readonly Rule AccessRulesDiffer = Rule.Warning("{file} differs: version {version} {changes}.");
+    public static readonly Rule AccessRulesDiffer = Rule.Warning(Harm.None, "{file} differs: version {version} {changes}.");
     public static readonly Rule VersionNotFenced = Rule.Warning(
+        Harm.None,
         "Version {version} lacks the recipe's start script or activate hook, or has an earlier recipe.",
         "While it is not active, programs in its guest can still write to it, and those writes are lost. Stop them first."
     );

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Settings;
 
@@ -11,28 +11,31 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         "ALTER SYSTEM has set {setting} to {value}, but version {version} has {less} until it restarts",
         "(run ALTER SYSTEM SET {setting} = {value} there and restart that version, or name it in POSTGRES_ACCEPT_CHANGES)"
     );
-    public static readonly Rule LowerLimitTolerated = Rule.Warning(LowerLimit.Text, LowerLimit.Remedy);
+    public static readonly Rule LowerLimitTolerated = Rule.Warning(Harm.None, LowerLimit.Text, LowerLimit.Remedy);
     public static readonly Rule HostSocketCloses = Rule.Refusal(
         "{setting} changes from {old} to {new}, which decides who can use the host's socket",
         "(state it in the postgresql.conf of version {version}, or name it in POSTGRES_ACCEPT_CHANGES)"
     );
-    public static readonly Rule HostSocketChanges = Rule.Warning(HostSocketCloses.Text, HostSocketCloses.Remedy);
+    public static readonly Rule HostSocketChanges = Rule.Warning(Harm.None, HostSocketCloses.Text, HostSocketCloses.Remedy);
     public static readonly Rule TargetLacksCertificate = Rule.Refusal(
         "ALTER SYSTEM turns on ssl, but the target has not loaded a certificate",
         "(configure TLS in its release)"
     );
     public static readonly Rule RollbackWeakensSettings = Rule.Warning(
+        Harm.None,
         "Going back will be refused, because that weakens {settings}, unless POSTGRES_ACCEPT_CHANGES names them."
     );
     public static readonly Rule ArchiveNamesCollide = Rule.Warning(
+        Harm.None,
         "Both versions have the same archive_command, and their WAL files can have the same names.",
         "Unless it writes to a state folder, give each version its own archive."
     );
     public static readonly Rule SameArchiveCommand = Rule.Warning(
+        Harm.None,
         "Both versions have the same archive_command.",
         "Their WAL files have different names, but a tool that checks the system identifier needs an archive for each."
     );
-    public static readonly Rule SettingsDiffer = Rule.Warning("Settings differ in version {version}: {changes}.");
+    public static readonly Rule SettingsDiffer = Rule.Warning(Harm.None, "Settings differ in version {version}: {changes}.");
     public static readonly Rule DefaultsDiffer = Rule.Fact(PlanTopic.Copy, "Defaults differ in version {version}: {changes}.");
 
     private readonly SwitchRequest _request = facts.Request;

@@ -1,8 +1,8 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Copying;
 
@@ -12,8 +12,9 @@ namespace VersionManager.Recipes.Redis.Copying;
 /// </summary>
 internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopyMethod
 {
-    public static readonly Rule ExpiryNotRestored = Rule.Warning("Some keys of {target} may not expire: {error}");
+    public static readonly Rule ExpiryNotRestored = Rule.Warning(Harm.None, "Some keys of {target} may not expire: {error}");
     public static readonly Rule FullCopyInPause = Rule.Warning(
+        Harm.None,
         "Recent writes cannot be replayed ({reason}), so all data is copied during the pause."
     );
 

@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Copying;
 

@@ -1,6 +1,6 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Redis.Protocol;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 

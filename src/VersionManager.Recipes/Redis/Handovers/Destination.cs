@@ -1,8 +1,8 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 
@@ -36,9 +36,11 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
         "Disable that unit."
     );
     public static readonly Rule NoStartAtBoot = Rule.Warning(
+        Harm.None,
         "The host has no systemd, so nothing starts the server after a reboot."
     );
     public static readonly Rule WritesAwaitReplicas = Rule.Warning(
+        Harm.None,
         "A primary rejects writes until its replicas are in sync again."
     );
 

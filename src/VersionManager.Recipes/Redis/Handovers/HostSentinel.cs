@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Protocol;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 
@@ -19,9 +19,11 @@ internal sealed record HostSentinel(int Id, string User, string? Unit, string? C
     );
     public static readonly Rule SentinelOfOtherUser = Rule.Refusal("{unit} must run as {user}, like the server.");
     public static readonly Rule SentinelNotImported = Rule.Warning(
+        Harm.None,
         "Sentinel runs on other hosts, and fails over if a pause exceeds its down-after time."
     );
     public static readonly Rule SentinelConfined = Rule.Warning(
+        Harm.None,
         "Sentinel loses its Unix socket, and its scripts run in the guest, where they cannot change the host."
     );
 

@@ -1,9 +1,9 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 
@@ -16,6 +16,7 @@ internal sealed class Import(Hook hook) : IImport
     );
 
     public static readonly Rule GroupLosesFiles = Rule.Warning(
+        Harm.None,
         "New data files are closed to the server's group, which has {members}.",
         "Their backup jobs must run as {user} or root."
     );

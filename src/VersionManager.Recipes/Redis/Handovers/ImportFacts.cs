@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 
@@ -65,14 +65,20 @@ internal sealed partial record ImportFacts(
         "REDIS_PASSWORD is set, but the server has no password.",
         "Remove that setting."
     );
-    public static readonly Rule ClientLimit = Rule.Warning("A guest has 65536 open files, which limits maxclients to 65504.");
+    public static readonly Rule ClientLimit = Rule.Warning(
+        Harm.None,
+        "A guest has 65536 open files, which limits maxclients to 65504."
+    );
     public static readonly Rule PurgeDeletesData = Rule.Warning(
+        Harm.None,
         "Purging the package redis-tools, also by 'apt autoremove --purge', deletes {folder} and the user redis."
     );
     public static readonly Rule SnapshotStays = Rule.Warning(
+        Harm.None,
         "{path} exists, so a snapshot stays there, and its keys return after a crash."
     );
     public static readonly Rule KilledWhileSaving = Rule.Warning(
+        Harm.None,
         "systemd kills the server if saving takes longer than the TimeoutStopSec of {unit}."
     );
 

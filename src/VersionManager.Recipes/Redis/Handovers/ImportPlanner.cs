@@ -1,11 +1,11 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 
@@ -34,6 +34,7 @@ internal sealed partial class ImportPlanner(Hook hook, ImportFacts[] servers)
         "Import all of them in one command."
     );
     public static readonly Rule ReplicasNotImported = Rule.Warning(
+        Harm.None,
         "Replicas reconnect after a handover, but a switch refuses those that are not imported with their primary."
     );
 

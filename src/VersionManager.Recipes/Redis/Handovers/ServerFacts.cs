@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 

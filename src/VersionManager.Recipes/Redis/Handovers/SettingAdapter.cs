@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 

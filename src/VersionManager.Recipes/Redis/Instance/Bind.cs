@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Instance;
 
@@ -30,9 +30,11 @@ internal sealed partial record Bind(
         "State 'bind 127.0.0.1' or 'bind *' in its configuration."
     );
     public static readonly Rule BindChanges = Rule.Warning(
+        Harm.None,
         "Other hosts can {now} connect, because {target} has 'bind {addresses}'."
     );
     public static readonly Rule StockBind = Rule.Warning(
+        Harm.None,
         "With a password, 'bind 127.0.0.1 -::1' admits other hosts.",
         "State 'bind *', or 'bind 127.0.0.1' to bar them."
     );

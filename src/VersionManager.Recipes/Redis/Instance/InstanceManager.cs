@@ -1,8 +1,8 @@
 using System.Diagnostics;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Redis.Instance;
@@ -10,7 +10,7 @@ namespace VersionManager.Recipes.Redis.Instance;
 /// <summary>Runs one server of the guest, and carries out the hooks' requests one at a time.</summary>
 internal sealed class InstanceManager
 {
-    public static readonly Rule SupervisorError = Rule.Warning("A background task of the recipe failed: {error}");
+    public static readonly Rule SupervisorError = Rule.Warning(Harm.None, "A background task of the recipe failed: {error}");
 
     private readonly Options _options;
     private readonly StateFolder _state;

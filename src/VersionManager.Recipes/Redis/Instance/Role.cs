@@ -1,15 +1,15 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Instance;
 
 /// <summary>Keeps a server's replication role through restarts.</summary>
 internal sealed class Role(Options options)
 {
-    public static readonly Rule RoleNotSaved = Rule.Warning("Cannot save the replication role: {error}");
+    public static readonly Rule RoleNotSaved = Rule.Warning(Harm.None, "Cannot save the replication role: {error}");
 
     private const string NoPrimary = "no one";
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);

@@ -1,8 +1,8 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -56,9 +56,10 @@ internal sealed record AccessComparison(
         "Hide it there too, or state 'rename-command {command} {command}'."
     );
     public static readonly Rule TargetLosesTransactions = Rule.Refusal(Loses, DeclaredUsers.BarDefault);
-    public static readonly Rule BothLoseTransactions = Rule.Warning(Loses, DeclaredUsers.BarDefault);
-    public static readonly Rule PlainPortOpens = Rule.Warning("Clients can connect to {target} without TLS.");
+    public static readonly Rule BothLoseTransactions = Rule.Warning(Harm.None, Loses, DeclaredUsers.BarDefault);
+    public static readonly Rule PlainPortOpens = Rule.Warning(Harm.None, "Clients can connect to {target} without TLS.");
     public static readonly Rule UserChanges = Rule.Warning(
+        Harm.None,
         "The ACL user '{user}' changes from '{old}' to '{new}', with the passwords of {target}."
     );
     public static readonly Rule UserReplaced = Rule.Fact(
@@ -66,12 +67,13 @@ internal sealed record AccessComparison(
         "The ACL user '{user}' differs in {target}, and becomes as in {source}."
     );
     public static readonly Rule UserReplacedUntilRestart = Rule.Warning(
+        Harm.None,
         "The ACL user '{user}' becomes as in {source}.",
         "If the release of {target} declares that user, its next restart restores the earlier password and rules."
     );
     public static readonly Rule UsersCopied = Rule.Fact(PlanTopic.Copy, "These ACL users are copied: {users}");
-    public static readonly Rule CommandShown = Rule.Warning("The command {command} is no longer hidden.");
-    public static readonly Rule CommandHidden = Rule.Warning("rename-command hides {command} in {target}.");
+    public static readonly Rule CommandShown = Rule.Warning(Harm.None, "The command {command} is no longer hidden.");
+    public static readonly Rule CommandHidden = Rule.Warning(Harm.None, "rename-command hides {command} in {target}.");
 
     public static AccessComparison Observe(ServerPair servers, CheckedServer source, CheckedServer target)
     {

@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -22,6 +22,7 @@ internal sealed record KnownBug(Version First, Version Fixed, bool? IsLogical, s
 internal static class KnownBugs
 {
     public static readonly Rule ServerBug = Rule.Warning(
+        Harm.None,
         "A known bug affects {server}.",
         "{effect} See https://github.com/{repository}/pull/{number}"
     );

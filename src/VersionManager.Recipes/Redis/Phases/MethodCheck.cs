@@ -1,5 +1,5 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -20,8 +20,12 @@ internal sealed record MethodCheck(CheckedServer Source, CheckedServer Target, b
         "With 'appendonly no', {target} needs over {time} ms to save the data.",
         "Turn it on, or increase -MaxPause."
     );
-    public static readonly Rule ModuleMissing = Rule.Warning("The commands of the module '{module}' are missing in {target}.");
+    public static readonly Rule ModuleMissing = Rule.Warning(
+        Harm.None,
+        "The commands of the module '{module}' are missing in {target}."
+    );
     public static readonly Rule OnlyCountsCompared = Rule.Warning(
+        Harm.None,
         "Only the key counts of the copy will be compared, because {reason}."
     );
 

@@ -1,7 +1,7 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -13,10 +13,12 @@ internal sealed class SentinelCheck(string state)
         "Keep that password."
     );
     public static readonly Rule ExternalSentinel = Rule.Warning(
+        Harm.None,
         "Sentinel runs on other hosts.",
         "Keep -MaxPause below its down-after-milliseconds."
     );
     public static readonly Rule SentinelLineIgnored = Rule.Warning(
+        Harm.None,
         "Sentinel keeps its present '{setting}', and ignores that line of the new sentinel.conf."
     );
 

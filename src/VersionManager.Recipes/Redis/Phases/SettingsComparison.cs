@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Protocol;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -16,6 +16,7 @@ internal sealed partial class SettingsComparison(SettingsFacts settings, string 
         "State the value that you want in the configuration of {target}."
     );
     public static readonly Rule SettingDropped = Rule.Warning(
+        Harm.None,
         "{setting} {old} is dropped, because {target} has no such setting."
     );
     public static readonly Rule SettingCopied = Rule.Fact(
@@ -23,9 +24,10 @@ internal sealed partial class SettingsComparison(SettingsFacts settings, string 
         "The setting {setting} stays {old}{where}, although {target} has {new}."
     );
     public static readonly Rule SettingCopiedUntilRestart = Rule.Warning(
+        Harm.None,
         "{setting} stays {old}, but only until {target} restarts with {new}: its release cannot keep copied settings."
     );
-    public static readonly Rule SettingChanges = Rule.Warning("{setting} changes from {old} to {new}.");
+    public static readonly Rule SettingChanges = Rule.Warning(Harm.None, "{setting} changes from {old} to {new}.");
     public static readonly Rule DefaultsChange = Rule.Fact(PlanTopic.Copy, "Defaults change: {settings}.");
 
     public List<Finding> Check()

@@ -1,7 +1,7 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -32,11 +32,13 @@ internal sealed record UpgradeCheck(
         SameUser
     );
     public static readonly Rule OwnerChanges = Rule.Warning(
+        Harm.None,
         "With different users, a rollback has the limits of an earlier recipe.",
         SameUser
     );
-    public static readonly Rule NoRollback = Rule.Warning("Going back with the data will be refused: {reason}");
+    public static readonly Rule NoRollback = Rule.Warning(Harm.None, "Going back with the data will be refused: {reason}");
     public static readonly Rule NeverLocked = Rule.Warning(
+        Harm.None,
         "The release has an activate hook of its own, so {target} accepts writes while it is not active."
     );
 

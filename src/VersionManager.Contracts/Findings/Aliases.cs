@@ -1,10 +1,10 @@
-namespace VersionManager.Recipes.Rules;
+namespace VersionManager.Contracts.Findings;
 
 /// <summary>
 /// A condition has the same id in all recipes. Where a recipe was released with another id, its warnings and refusals carry
 /// both.
 /// </summary>
-internal static class Aliases
+public static class Aliases
 {
     /// <summary>The common id for each alias.</summary>
     public static IReadOnlyDictionary<string, string> CommonIds { get; } =

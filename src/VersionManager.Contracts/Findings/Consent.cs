@@ -1,0 +1,75 @@
+using System.Text.RegularExpressions;
+
+namespace VersionManager.Contracts.Findings;
+
+/// <summary>
+/// The harmful findings that an operator has accepted. Each name is a finding's id, an id and one subject as in
+/// <c>CodeRunsAsSuperuser:alice</c>, or a kind of <see cref="Harm"/>.
+/// </summary>
+public sealed partial class Consent
+{
+    /// <summary>The form of one name. A subject is percent-encoded, so a name is one word in a shell and in a list.</summary>
+    public const string NamePattern = @"^[A-Za-z][A-Za-z0-9]{0,63}(:[A-Za-z0-9%._~-]{1,400})?\z";
+
+    private readonly SortedSet<string> _names;
+
+    private Consent(IEnumerable<string> names) => _names = new(names, StringComparer.Ordinal);
+
+    /// <summary>Accepts nothing.</summary>
+    public static Consent None { get; } = new([]);
+
+    /// <summary>The accepted names, sorted.</summary>
+    public IReadOnlyList<string> Names => [.. _names];
+
+    /// <summary>Accepts these names. One that is malformed accepts nothing.</summary>
+    public static Consent Of(IEnumerable<string>? names) => new((names ?? []).Where(name => Name().IsMatch(name ?? "")));
+
+    /// <summary>Reads names that are separated by commas or white space.</summary>
+    public static Consent Parse(string? text) => Of(text?.Split([',', ' ', '\t', '\r', '\n']));
+
+    /// <summary>Also accepts a whole kind of harm, if <paramref name="isAccepted"/> is set.</summary>
+    public Consent With(Harm harm, bool isAccepted = true) => isAccepted ? new([.. _names, harm.ToString()]) : this;
+
+    /// <summary>Whether the whole kind of harm is accepted.</summary>
+    public bool Accepts(Harm harm) => harm == Harm.None || Has(harm.ToString(), subject: null);
+
+    /// <summary>Whether every finding of this rule is accepted.</summary>
+    public bool Accepts(Rule rule) => Accepts(rule.Harm) || HasId(rule.Id, subject: null);
+
+    /// <summary>Whether the finding stops the command. Every front end and recipe decides that here.</summary>
+    public bool Refuses(Finding finding) => finding.Severity == Severity.Refusal || Missing(finding).Length > 0;
+
+    /// <summary>Turns each harmful warning that is not accepted into a refusal, which lists the names that accept it.</summary>
+    public Finding[] Judge(IEnumerable<Finding> findings) =>
+        [
+            .. from finding in findings
+            let missing = Missing(finding)
+            select missing is [] ? finding : finding with { Severity = Severity.Refusal, AcceptWith = missing },
+        ];
+
+    /// <summary>The form that <see cref="Parse"/> reads.</summary>
+    public override string ToString() => string.Join(',', _names);
+
+    private string[] Missing(Finding finding)
+    {
+        if (finding.Severity != Severity.Warning || Accepts(finding.Harm) || HasId(finding.Id!, subject: null))
+            return [];
+        string id = Aliases.CommonIds.GetValueOrDefault(finding.Id!, finding.Id!);
+        if (finding.Subjects is [])
+            return [id];
+        IEnumerable<string> subjects = finding.Subjects.Select(Uri.EscapeDataString);
+        return [.. from subject in subjects where !HasId(finding.Id!, subject) select $"{id}:{subject}"];
+    }
+
+    private bool HasId(string id, string? subject) =>
+        Has(id, subject) || Has(Aliases.CommonIds.GetValueOrDefault(id, id), subject);
+
+    // PowerShell's users expect ids to ignore case. Subjects, such as roles, can differ only in case.
+    private bool Has(string id, string? subject) =>
+        _names
+            .Select(name => name.Split(':', 2))
+            .Any(parts => parts[0].Equals(id, StringComparison.OrdinalIgnoreCase) && parts.ElementAtOrDefault(1) == subject);
+
+    [GeneratedRegex(NamePattern)]
+    private static partial Regex Name();
+}

@@ -1,0 +1,48 @@
+namespace VersionManager.Contracts.Findings;
+
+/// <summary>The result of a decision. Refusals and warnings come from a <see cref="Rule"/>; notes need no id.</summary>
+/// <param name="Id">The id of its rule.</param>
+/// <param name="Severity">What follows from it, before <see cref="Consent.Judge"/>.</param>
+/// <param name="Message">What was found, and what the operator can do.</param>
+public sealed record Finding(string? Id, Severity Severity, string Message)
+{
+    /// <summary>The heading of a plan's line.</summary>
+    public PlanTopic Topic { get; init; }
+
+    /// <summary>What a warning's cause can do.</summary>
+    public Harm Harm { get; internal init; }
+
+    /// <summary>The values of the rule's placeholders.</summary>
+    public IReadOnlyList<string> Arguments { get; internal init; } = [];
+
+    /// <summary>The objects, such as roles, that can be accepted one by one.</summary>
+    public IReadOnlyList<string> Subjects { get; init; } = [];
+
+    /// <summary>Of a refusal that consent can lift, the names that it lacks.</summary>
+    public IReadOnlyList<string> AcceptWith { get; internal init; } = [];
+
+    /// <summary>A remark in a plan.</summary>
+    public static Finding Note(string message) => new(null, Severity.Note, message);
+
+    /// <summary>One line of a cutover's plan.</summary>
+    public static Finding Fact(PlanTopic topic, string message) => Note(message) with { Topic = topic };
+
+    /// <summary>The message has the arguments, so they are not compared.</summary>
+    public bool Equals(Finding? other) =>
+        (Id, Severity, Message, Topic) == (other?.Id, other?.Severity, other?.Message, other?.Topic);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Id, Severity, Message, Topic);
+
+    /// <summary>The message as the operator reads it, which ends with the id.</summary>
+    public override string ToString()
+    {
+        if (Id is null)
+            return Message;
+        if (Severity == Severity.Note)
+            return $"{Message} [{Aliases.CommonIds.GetValueOrDefault(Id, Id)}]";
+        if (AcceptWith is [])
+            return $"{Message} {Aliases.Label(Id)}";
+        return $"{Message} {FrontEnd.Current.Accept(Harm, AcceptWith)} {Aliases.Label(Id)}";
+    }
+}
