@@ -5,7 +5,7 @@
     # First: it lets the cmdlets find what they need.
     NestedModules        = @('bin/VersionManager.Loading.dll', 'VersionManager.Aliases.psm1')
     RootModule           = 'bin/VersionManager.Cmdlets.dll'
-    ModuleVersion        = '0.6.0'
+    ModuleVersion        = '0.7.0'
     GUID                 = '5b0a3f0e-7c53-4c5b-9a39-0f9f6a2f7c11'
     Author               = 'VersionManager contributors'
     CompanyName          = 'VersionManager contributors'
