@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes;
 using VersionManager.Recipes.Compose;
 using VersionManager.Recipes.Hooks;
@@ -19,6 +20,7 @@ if (args is not [string recipe, string command, .. string[] arguments])
 
 Libc.SetUmask(0b000_111_111);
 var hook = Hook.OfThisProcess(command == HostPhases.Command ? Console.Error : Console.Out);
+FrontEnd.Current = FrontEnd.Of(name => hook[name]) ?? FrontEnd.Cmdlets;
 
 // The module runs this one without a daemon, before it knows the server's recipe.
 if (args is ["any", HostPhases.Command, "plan-upgrade"])

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.ProxyService.Cutovers;
 using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Reporting;
@@ -68,7 +69,8 @@ internal sealed class TrafficEndpoints(
     private async Task<TrafficInfo> RebuildAsync(HttpContext http)
     {
         string application = Requests.Application(http);
-        await rebuild.StartAsync(Requests.Key(application, Requests.Query(http, "version")), http.RequestAborted);
+        var consent = Consent.Parse(Requests.Query(http, "accept"));
+        await rebuild.StartAsync(Requests.Key(application, Requests.Query(http, "version")), consent, http.RequestAborted);
         return report.Of(application);
     }
 

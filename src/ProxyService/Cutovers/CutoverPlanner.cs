@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Cutovers.Peers;
@@ -90,6 +91,7 @@ internal sealed class CutoverPlanner(
         )
         {
             CopyOnly = request.CopyOnly,
+            Accept = loss is null ? Consent.Of(request.Accept).With(Harm.Loss, request.AcceptDataLoss).NamesOrNull : null,
         };
         bool changesMembers =
             isClustered && (!selection.Excluded.SequenceEqual(record.Cluster.Excluded) || rejoining is not null);

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Writes;
 
@@ -158,6 +159,7 @@ internal static class RequestEvents
             SwitchRequest cutover =>
             [
                 If(cutover.AcceptDataLoss, "accepting data loss"),
+                .. Consent.Of(cutover.Accept).Names.Select(name => $"accepting {name}"),
                 If(cutover.SkipMigration, "without migration"),
                 .. (cutover.Exclude ?? []).Select(member => $"excluding {member}"),
             ],

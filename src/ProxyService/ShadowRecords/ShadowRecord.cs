@@ -26,6 +26,10 @@ internal sealed record ShadowRecord(ShadowInfo Info, IReadOnlyList<string> Membe
     /// <summary>Whether the record stays as a failure when the shadow has been removed.</summary>
     public bool KeepsFailure { get; init; }
 
+    /// <inheritdoc cref="ShadowRequest.Accept"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Accept { get; init; }
+
     /// <summary>What the gateway does for it; null for nothing.</summary>
     public MirrorStage? Mirror { get; init; }
 

@@ -56,6 +56,7 @@ internal sealed class ShadowAdmission(
         return new ShadowRecord(info, Cluster.Sort(request.Members ?? [self.Value]), usesCutover)
         {
             Allowed = request.Members is null ? ShadowPhase.Ready : ShadowPhase.Start,
+            Accept = request.Accept,
         };
     }
 

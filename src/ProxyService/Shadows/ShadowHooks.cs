@@ -98,5 +98,8 @@ internal sealed class ShadowHooks(
             IsAutomatic: false,
             manifest.Migration?.MaxPauseMilliseconds ?? ReleaseMigration.DefaultMaxPauseMilliseconds,
             shadow.Info.Started
-        );
+        )
+        {
+            Accept = shadow.Accept,
+        };
 }

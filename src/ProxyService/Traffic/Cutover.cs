@@ -35,6 +35,10 @@ internal sealed record Cutover(
     /// <summary>The operator's signature of its plan; null for none.</summary>
     public CutoverSignature? Signature { get; init; }
 
+    /// <inheritdoc cref="SwitchPlan.Accept"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Accept { get; init; }
+
     /// <summary>The etcd that holds the decision; null if the coordinating node does.</summary>
     public DecisionStore? Store { get; init; }
 
@@ -66,12 +70,13 @@ internal sealed record Cutover(
     [JsonIgnore]
     public TimeSpan Grace => TimeSpan.FromMilliseconds(Math.Min(MaxPauseMilliseconds / 4.0, 1000));
 
-    /// <summary>This cutover, allowed to switch with the pause limit and signature of a later proposal.</summary>
+    /// <summary>This cutover, allowed to switch with the pause limit, consent and signature of a later proposal.</summary>
     public Cutover ContinuedBy(Cutover proposal) =>
         this with
         {
             CopyOnly = false,
             MaxPauseMilliseconds = proposal.MaxPauseMilliseconds,
+            Accept = proposal.Accept,
             Signature = proposal.Signature,
         };
 
@@ -84,6 +89,7 @@ internal sealed record Cutover(
             IsClustered = Generation is not null,
             Rejoins = Rejoins,
             CopyOnly = CopyOnly,
+            Accept = Accept,
         };
 }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.ProxyService.Traffic;
 
@@ -36,6 +37,8 @@ internal static class CutoverVariables
             ["VM_MIGRATE_TO"] = cutover.To.ToString(),
             ["VM_MAX_PAUSE_MS"] = cutover.MaxPauseMilliseconds.ToString(CultureInfo.InvariantCulture),
         };
+        if (cutover.Accept is not null)
+            variables["VM_ACCEPT"] = Consent.Of(cutover.Accept).ToString();
         if (outcome is not null)
             variables["VM_OUTCOME"] = outcome;
         return variables;

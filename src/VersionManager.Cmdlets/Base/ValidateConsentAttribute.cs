@@ -9,7 +9,7 @@ internal sealed class ValidateConsentAttribute : ValidateEnumeratedArgumentsAttr
 {
     protected override void ValidateElement(object element)
     {
-        if (Consent.Of([$"{element}"]).Names is [])
+        if (!Consent.IsName($"{element}"))
             throw new ValidationMetadataException(
                 $"'{element}' is neither the id that a refusal has named, nor one of Loss, Access and WrongResult."
             );

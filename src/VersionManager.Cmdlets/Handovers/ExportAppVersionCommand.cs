@@ -69,7 +69,7 @@ public sealed class ExportAppVersionCommand : HandoverCmdlet
     {
         string application = Application;
         var plan = new HostPlan(Unit, StopCommand, StartCommand, State: StatePath);
-        var request = new HandoverRequest(HandoverKind.Export, Plan: plan, TimeoutSeconds: TimeoutSec);
+        var request = new HandoverRequest(HandoverKind.Export, Plan: plan, TimeoutSeconds: TimeoutSec) { Accept = Accept };
         WarnOfCommandLine(nameof(StopCommand), StopCommand);
         WarnOfCommandLine(nameof(StartCommand), StartCommand);
         Add(node, (target, cancellation) => new HandoverSurvey(target, request, cancellation).ExportAsync(application));

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Handovers;
 
@@ -21,6 +22,14 @@ public abstract class HandoverCmdlet : NodeActionCmdlet
     /// <summary>Asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
+
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
 
     private protected override string? DetachAdvice =>
         _hasStarted

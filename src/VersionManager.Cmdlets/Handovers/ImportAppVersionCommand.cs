@@ -118,6 +118,7 @@ public sealed class ImportAppVersionCommand : HandoverCmdlet
             TimeoutSeconds: TimeoutSec
         )
         {
+            Accept = Accept,
             AcceptsFirewallBypass = AcceptFirewallBypass ? true : null,
         };
         string path = SessionState.Path.GetUnresolvedProviderPathFromPSPath(Path ?? ".");

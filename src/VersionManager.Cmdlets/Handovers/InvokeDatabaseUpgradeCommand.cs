@@ -4,6 +4,7 @@ using System.Net;
 using System.Security;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.DatabaseUpgrades;
 
@@ -110,6 +111,14 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     /// <summary>Asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
+
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
 
     private protected override string Activity => "Upgrading a database";
 

@@ -46,7 +46,10 @@ public sealed class RestartAppVersionCommand : HandoverCmdlet
     private protected override void ProcessNode(NodeReference node)
     {
         string application = Application;
-        var request = new HandoverRequest(HandoverKind.Restart, Version, TimeoutSeconds: TimeoutSec, ObserveSeconds: ObserveSec);
+        var request = new HandoverRequest(HandoverKind.Restart, Version, TimeoutSeconds: TimeoutSec, ObserveSeconds: ObserveSec)
+        {
+            Accept = Accept,
+        };
         Add(node, (target, cancellation) => PlannedHandover.OfAsync(target, application, request, cancellation));
     }
 }

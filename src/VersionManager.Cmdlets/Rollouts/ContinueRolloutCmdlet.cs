@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Rollouts;
 
@@ -22,6 +23,14 @@ public abstract class ContinueRolloutCmdlet : ExistingRolloutCmdlet
     /// <summary>Takes the rollout lock from its holder, whose command then fails.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
+
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
 
     private protected override string Activity => "Continuing a rollout";
 

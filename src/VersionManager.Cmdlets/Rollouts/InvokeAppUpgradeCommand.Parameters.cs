@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollouts;
@@ -191,6 +192,14 @@ public sealed partial class InvokeAppUpgradeCommand
     [Parameter]
     public SwitchParameter Force { get; set; }
 
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept).With(Harm.Loss, AcceptDataLoss);
+
     private RolloutOptions OptionsFor(ReleaseManifest release)
     {
         string[] header = CanaryHeader?.Split([':', '='], 2, StringSplitOptions.TrimEntries) ?? [];
@@ -215,7 +224,7 @@ public sealed partial class InvokeAppUpgradeCommand
             Retire = Retire,
             Keep = Keep,
             RemoveState = RemoveState,
-            AcceptDataLoss = AcceptDataLoss,
+            AcceptDataLoss = Consent.Accepts(Harm.Loss),
             Shadow = ShadowFor(release),
             Times = new RolloutTimes(
                 ObserveSec,

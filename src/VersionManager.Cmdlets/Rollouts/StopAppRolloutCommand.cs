@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Rollouts;
@@ -34,6 +35,14 @@ public sealed class StopAppRolloutCommand : ExistingRolloutCmdlet
     [Parameter]
     public SwitchParameter Force { get; set; }
 
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept).With(Harm.Loss, AcceptDataLoss);
+
     private protected override string Activity => "Rolling back";
 
     private protected override void Process(RolloutTarget target)
@@ -41,11 +50,11 @@ public sealed class StopAppRolloutCommand : ExistingRolloutCmdlet
         if (!Confirmed(target.MemberNames, $"Roll back and withdraw {target.Name}", Force || !target.Record.IsOpen))
             return;
         string message = $"Stopped by {target.Author.Name}" + (string.IsNullOrEmpty(Reason) ? "" : $": {Reason}");
-        var settings = new DriverSettings(MaxPause: MaxPause, AcceptDataLoss: AcceptDataLoss);
+        var settings = new DriverSettings(MaxPause: MaxPause, AcceptDataLoss: Consent.Accepts(Harm.Loss));
         AppRollout rollout = Drive(
             target,
             settings,
-            (driver, cancellation) => driver.StopAsync(message, AcceptDataLoss, cancellation)
+            (driver, cancellation) => driver.StopAsync(message, settings.AcceptDataLoss, cancellation)
         );
         if (rollout.State == RolloutState.Completed)
             throw Fatal(

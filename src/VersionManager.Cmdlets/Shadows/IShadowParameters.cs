@@ -8,6 +8,8 @@ namespace VersionManager.Cmdlets;
 /// <summary>The parameters of every cmdlet that starts a shadow.</summary>
 internal interface IShadowParameters
 {
+    string[]? Accept { get; }
+
     string[]? AllowOutbound { get; }
 
     SwitchParameter AllowWrites { get; }
@@ -20,6 +22,7 @@ internal interface IShadowParameters
     static ShadowRequest ToRequest(IShadowParameters parameters) =>
         new("")
         {
+            Accept = parameters.Accept,
             AllowOutbound = parameters.AllowOutbound,
             AllowWrites = parameters.AllowWrites,
             Memory = parameters.ShadowMemory,

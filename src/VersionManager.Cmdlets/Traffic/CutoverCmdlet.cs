@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Signing;
@@ -36,10 +37,18 @@ public abstract class CutoverCmdlet : ApplicationActionCmdlet
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept).With(Harm.Loss, AcceptDataLoss);
+
     private protected RecordSigner Signer { get; private set; } = RecordSigner.None;
 
     private protected CutoverOptions Options =>
-        new(MaxPause, AcceptDataLoss, SkipMigration, Exclude ?? [], []) { Signer = Signer };
+        new(MaxPause, Consent.Accepts(Harm.Loss), SkipMigration, Exclude ?? [], []) { Signer = Signer };
 
     /// <inheritdoc/>
     protected override void BeginProcessing()

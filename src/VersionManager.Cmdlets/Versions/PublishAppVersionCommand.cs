@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Signing;
 using VersionManager.Fleet;
@@ -54,6 +55,14 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
     [Parameter(ParameterSetName = RealSet)]
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
+
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
 
     private protected override string Activity => "Publishing a release";
 

@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using System.Net;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Publishing;
@@ -42,6 +43,14 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
     [Parameter]
     public SwitchParameter Data { get; set; }
 
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
+
     private protected override string Activity => "Telling nodes of a version";
 
     private protected override string DetachAdvice =>
@@ -60,7 +69,9 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
                 node,
                 async (target, output, cancellation) =>
                     output.Write(
-                        await FollowerRebuild.StartAsync(target, application, version, cancellation).ConfigureAwait(false)
+                        await FollowerRebuild
+                            .StartAsync(target, application, version, Consent, cancellation)
+                            .ConfigureAwait(false)
                     )
             );
     }

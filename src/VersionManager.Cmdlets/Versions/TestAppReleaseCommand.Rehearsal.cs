@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Releases;
@@ -72,6 +73,12 @@ public sealed partial class TestAppReleaseCommand : IShadowParameters
     [NumberTransformation]
     public int ThrottleLimit { get; set; } = 32;
 
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter(ParameterSetName = RehearsalSet)]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
     private protected override string DetachAdvice => "The nodes remove the rehearsal's shadows. Follow that with Get-AppShadow.";
 
     /// <inheritdoc/>
@@ -114,7 +121,7 @@ public sealed partial class TestAppReleaseCommand : IShadowParameters
 
         Progress.Begin($"Rehearsing the upgrade to {name}", nodes.Count);
         AppRehearsal[]? results = Evaluate(output =>
-            new Rehearsal(release, options, new FleetWork(output, ThrottleLimit, Cancellation))
+            new Rehearsal(release, options, new FleetWork(output, ThrottleLimit, Cancellation) { Consent = Consent.Of(Accept) })
             {
                 Checks = output.Gates(Check),
                 CheckTimeout = TimeSpan.FromSeconds(CheckTimeoutSec),

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Rollbacks;
@@ -110,7 +111,7 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
                     "Closing the rollout",
                     async work =>
                     {
-                        await held.CloseRolloutAsync(AcceptDataLoss, work).ConfigureAwait(false);
+                        await held.CloseRolloutAsync(Consent.Accepts(Harm.Loss), work).ConfigureAwait(false);
                         return held;
                     }
                 );

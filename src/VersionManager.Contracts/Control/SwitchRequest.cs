@@ -24,6 +24,9 @@ public sealed record SwitchRequest(
     /// <summary>The operator's signature of the plan; null for none.</summary>
     public CutoverSignature? Signature { get; init; }
 
+    /// <summary>The ids of the harmful findings that the operator accepts, or kinds of harm; null for none.</summary>
+    public IReadOnlyList<string>? Accept { get; init; }
+
     /// <summary>Makes the cutover wait after its pre-copy. Older daemons ignore this field, so start such a cutover with
     /// <c>POST .../copy</c>, which they refuse.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -72,6 +75,9 @@ public sealed record SwitchPlan(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CopyOnly { get; init; }
 
+    /// <summary>The findings and the kinds of harm that the hooks will let pass; null for none.</summary>
+    public IReadOnlyList<string>? Accept { get; init; }
+
     /// <summary>If data is lost: when and why the target stopped following, or else its last lag; null if unknown.</summary>
     public string? LastLag { get; init; }
 
@@ -82,5 +88,6 @@ public sealed record SwitchPlan(
         $"cutover application={application} from={From} to={To} generation={Generation} "
         + $"members={string.Join(',', IsClustered ? Members : [])} excluded={string.Join(',', Excluded)} "
         + $"losesData={(LosesData ? 1 : 0)} rejoins={(Rejoins ? 1 : 0)} maxPause={MaxPauseMilliseconds} expires={expires}"
+        + (Accept is null ? "" : $" accept={string.Join(',', Accept)}")
         + (CopyOnly ? " copyOnly=1\n" : "\n");
 }

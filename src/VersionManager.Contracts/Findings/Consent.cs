@@ -8,9 +8,6 @@ namespace VersionManager.Contracts.Findings;
 /// </summary>
 public sealed partial class Consent
 {
-    /// <summary>The form of one name. A subject is percent-encoded, so a name is one word in a shell and in a list.</summary>
-    public const string NamePattern = @"^[A-Za-z][A-Za-z0-9]{0,63}(:[A-Za-z0-9%._~-]{1,400})?\z";
-
     private readonly SortedSet<string> _names;
 
     private Consent(IEnumerable<string> names) => _names = new(names, StringComparer.Ordinal);
@@ -21,14 +18,23 @@ public sealed partial class Consent
     /// <summary>The accepted names, sorted.</summary>
     public IReadOnlyList<string> Names => [.. _names];
 
+    /// <summary>The names for a request or a stored record, which leave out an empty list.</summary>
+    public IReadOnlyList<string>? NamesOrNull => _names.Count == 0 ? null : Names;
+
     /// <summary>Accepts these names. One that is malformed accepts nothing.</summary>
-    public static Consent Of(IEnumerable<string>? names) => new((names ?? []).Where(name => Name().IsMatch(name ?? "")));
+    public static Consent Of(IEnumerable<string>? names) => new((names ?? []).Where(IsName));
+
+    /// <summary>Whether the text has the form of one name.</summary>
+    public static bool IsName(string? text) => text is not null && Name().IsMatch(text);
 
     /// <summary>Reads names that are separated by commas or white space.</summary>
     public static Consent Parse(string? text) => Of(text?.Split([',', ' ', '\t', '\r', '\n']));
 
     /// <summary>Also accepts a whole kind of harm, if <paramref name="isAccepted"/> is set.</summary>
     public Consent With(Harm harm, bool isAccepted = true) => isAccepted ? new([.. _names, harm.ToString()]) : this;
+
+    /// <summary>Also accepts these names.</summary>
+    public Consent With(IEnumerable<string>? names) => Of([.. _names, .. names ?? []]);
 
     /// <summary>Whether the whole kind of harm is accepted.</summary>
     public bool Accepts(Harm harm) => harm == Harm.None || Has(harm.ToString(), subject: null);
@@ -70,6 +76,7 @@ public sealed partial class Consent
             .Select(name => name.Split(':', 2))
             .Any(parts => parts[0].Equals(id, StringComparison.OrdinalIgnoreCase) && parts.ElementAtOrDefault(1) == subject);
 
-    [GeneratedRegex(NamePattern)]
+    // A subject is percent-encoded, so a name is one word in a shell and in a list.
+    [GeneratedRegex(@"^[A-Za-z][A-Za-z0-9]{0,63}(:[A-Za-z0-9%._~-]{1,1024})?\z")]
     private static partial Regex Name();
 }

@@ -23,6 +23,9 @@ public sealed record ShadowRequest(string Id)
     /// <see cref="AllowOutbound"/>.</summary>
     public bool AllowWrites { get; init; }
 
+    /// <summary>The ids of the harmful findings that the operator accepts, or kinds of harm; null for none.</summary>
+    public IReadOnlyList<string>? Accept { get; init; }
+
     /// <summary>The memory limit, as in <c>release.json</c>; null for the default.</summary>
     public string? Memory { get; init; }
 

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Fleet;
 
@@ -52,11 +53,17 @@ internal sealed partial class NodeClient
         );
 
     /// <summary>Starts a new copy to the older version. The node first runs the follow hook, after any comparison.</summary>
-    public Task<TrafficInfo> RebuildFollowerAsync(string application, Version older, CancellationToken cancellation) =>
+    public Task<TrafficInfo> RebuildFollowerAsync(
+        string application,
+        Version older,
+        Consent consent,
+        CancellationToken cancellation
+    ) =>
         ReadAsync(
             SendAsync(
                 HttpMethod.Post,
-                $"/v1/traffic/{Escape(application)}/rebuild" + Query(("version", older)),
+                $"/v1/traffic/{Escape(application)}/rebuild"
+                    + Query(("version", older), ("accept", consent.Names is [] ? null : consent)),
                 null,
                 ComparisonTimeout,
                 cancellation

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet.Signing;
 
 namespace VersionManager.Fleet.Cutovers;
@@ -22,6 +23,10 @@ internal sealed record CutoverOptions(
     public Func<string, bool> ShowsWarning { get; init; } = _ => true;
 
     /// <summary>The request for a node that switches by itself.</summary>
-    public SwitchRequest RequestFor(Version target) =>
-        new(target, (long?)MaxPause?.TotalMilliseconds, AcceptDataLoss, SkipMigration) { CopyOnly = CopyOnly };
+    public SwitchRequest RequestFor(Version target, Consent consent) =>
+        new(target, (long?)MaxPause?.TotalMilliseconds, AcceptDataLoss, SkipMigration)
+        {
+            CopyOnly = CopyOnly,
+            Accept = consent.NamesOrNull,
+        };
 }

@@ -67,7 +67,7 @@ internal sealed class CutoverPlanner(CutoverOptions options, FleetWork work)
             .. from node in survey.Nodes
             let target = targetOf(node)
             where target is not null
-            select new PlannedCutover(survey.Application, node, [], options.RequestFor(target)),
+            select new PlannedCutover(survey.Application, node, [], options.RequestFor(target, work.Consent)),
         ];
     }
 
@@ -86,7 +86,7 @@ internal sealed class CutoverPlanner(CutoverOptions options, FleetWork work)
         NodeTraffic coordinator = ChooseCoordinator(survey, exclude);
         if (targetOf(coordinator) is not { } target)
             return [];
-        SwitchRequest request = options.RequestFor(target) with
+        SwitchRequest request = options.RequestFor(target, work.Consent) with
         {
             Exclude = exclude,
             Include = include,

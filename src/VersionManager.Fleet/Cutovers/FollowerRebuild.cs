@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Fleet.Cutovers;
 
@@ -10,10 +11,14 @@ internal static class FollowerRebuild
         VmNode node,
         string application,
         Version older,
+        Consent consent,
         CancellationToken cancellation
     )
     {
         await node.Client.RequireAsync(Capability.FollowerRebuild, "Sync-AppVersion -Data", cancellation).ConfigureAwait(false);
-        return new(node.Name, await node.Client.RebuildFollowerAsync(application, older, cancellation).ConfigureAwait(false));
+        return new(
+            node.Name,
+            await node.Client.RebuildFollowerAsync(application, older, consent, cancellation).ConfigureAwait(false)
+        );
     }
 }

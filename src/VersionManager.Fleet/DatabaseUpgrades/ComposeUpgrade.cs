@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Recipes;
@@ -67,7 +68,8 @@ internal sealed class ComposeUpgrade(NodeReference reference, string[] files, st
             folder={{ShellText.Quote(folder)}} upload={{ShellText.Quote(upload)}}
             trap 'rm -rf -- "$folder" "$upload"' EXIT; trap exit HUP PIPE TERM
             {{program.Install(upload)}}{{program.Find}}{{Exports()}}
-            {{string.Join('\n', commands.Select(command => $"\"$vmrecipe\" vmcompose {command} {Options()}"))}}
+            export {{FrontEnd.Variable}}={{FrontEnd.ComposeCmdlet.Name}}
+            {{string.Join('\n', commands.Select(command => $"\"$vmrecipe\" vmcompose {command} {Options(work.Consent)}"))}}
             """;
         RemoteResult result = await new RemoteScript(node.Connection, facts, NodeErrorKind.DatabaseUpgradeRefused)
             .TryRunAsRootAsync(script, work.Cancellation)
@@ -94,11 +96,12 @@ internal sealed class ComposeUpgrade(NodeReference reference, string[] files, st
             select $"export {name}={ShellText.Quote(setting.Value.Value)}\n"
         );
 
-    private string Options()
+    private string Options(Consent consent)
     {
         List<string> words = ["--json", .. files.Select(file => $"--file={file}")];
         if (goal.MaxPause is TimeSpan pause)
             words.Add(string.Create(CultureInfo.InvariantCulture, $"--max-pause={pause.TotalSeconds:0.###}"));
+        words.AddRange(consent.Names.Select(name => $"--accept={name}"));
         if (service is not null)
             words.Add(service);
         return ShellText.Join(words);

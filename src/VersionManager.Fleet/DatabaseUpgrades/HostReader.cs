@@ -1,5 +1,6 @@
 using System.Text.Json;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet.Install;
 
 namespace VersionManager.Fleet.DatabaseUpgrades;
@@ -8,7 +9,7 @@ namespace VersionManager.Fleet.DatabaseUpgrades;
 internal sealed class HostReader(VmNode node, FleetWork work)
 {
     /// <summary>The setting that marks an upgrade's application. Its value is the plan as JSON.</summary>
-    public const string PlanSetting = "DATABASE_UPGRADE";
+    public const string PlanSetting = FrontEnd.UpgradeSetting;
 
     public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
 

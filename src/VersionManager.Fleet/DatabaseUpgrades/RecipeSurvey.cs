@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Recipes;
@@ -13,9 +14,6 @@ internal sealed class RecipeSurvey(UpgradeHost host, UpgradeGoal goal, FleetWork
 {
     /// <summary>Precedes the random part of the folder that has the recipes' program meanwhile.</summary>
     public static string FolderPrefix(NodeLayout layout) => $"{layout.StateFolder}.check-";
-
-    /// <summary>Recipes name the cmdlet that sets an application's options, but an upgrade takes them as a parameter.</summary>
-    public static string Reword(string reason) => reason.Replace("Set-AppSetting", "-Setting", StringComparison.Ordinal);
 
     /// <summary>For another Debian release without a <see cref="UpgradeHost.Build"/>, it only describes the server.</summary>
     /// <param name="replicas">The number of a cluster's other hosts, once that is known.</param>
@@ -51,7 +49,7 @@ internal sealed class RecipeSurvey(UpgradeHost host, UpgradeGoal goal, FleetWork
             .TryRunAsRootAsync(commands, work.Cancellation)
             .ConfigureAwait(false);
         if (result.ExitStatus != 0)
-            throw host.Refuse($"nothing was changed. {Reword(result.Reason)}");
+            throw host.Refuse($"nothing was changed. {result.Reason}");
         // A login script may print lines of its own first.
         DatabaseUpgradePlan plan = JsonSerializer.Deserialize<DatabaseUpgradePlan>(
             result.Output.TrimEnd().Split('\n')[^1],
@@ -79,6 +77,8 @@ internal sealed class RecipeSurvey(UpgradeHost host, UpgradeGoal goal, FleetWork
             ("VM_TO", goal.Suite is null ? goal.To : ofHost),
             ("VM_SUITE_VERSION", host.Build?.Facts.VersionOf(host.Build.Plan.Packages[0])?.ToString()),
             ("VM_SUITE_PROGRAMS", host.Build?.Plan.Bin),
+            ("VM_ACCEPT", $"{work.Consent}"),
+            (FrontEnd.Variable, FrontEnd.DatabaseUpgrade.Name),
             ("VM_UNIT", goal.Unit),
             ("VM_PORT", $"{goal.Port}"),
             ("VM_KEEP_ROLLBACK", goal.KeepRollback ? "1" : null),

@@ -75,7 +75,11 @@ internal sealed record UpgradeHost(VmNode Node, NodeFacts Facts, HostState State
     public Task<PlannedHandover> PlanExportAsync(FleetWork work)
     {
         var plan = new HostPlan(Variables: new Dictionary<string, string> { ["EXPORT_IN_PLACE"] = "1" });
-        var survey = new HandoverSurvey(Node, new(HandoverKind.Export, Plan: plan), work.Cancellation);
+        var survey = new HandoverSurvey(
+            Node,
+            new(HandoverKind.Export, Plan: plan) { Accept = work.Consent.NamesOrNull },
+            work.Cancellation
+        );
         var waited = Stopwatch.StartNew();
         return NodeWait.UntilAsync(TryPlanAsync, work.Cancellation);
 

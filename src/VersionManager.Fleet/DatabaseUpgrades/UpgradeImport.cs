@@ -69,6 +69,7 @@ internal sealed class UpgradeImport(PreparedDatabaseUpgrade prepared, FleetWork 
                 where !_recipe.Defaults.Clustered || host.Server is not { IsManaged: true }
                 let request = new HandoverRequest(HandoverKind.Import, Plan.FromRelease, Plan: new(), Port: host.Plan!.Port)
                 {
+                    Accept = work.Consent.With(host.Plan.Resolved).NamesOrNull,
                     AcceptsFirewallBypass = prepared.Goal.AcceptsFirewallBypass ? true : null,
                 }
                 select new HandoverSurvey(

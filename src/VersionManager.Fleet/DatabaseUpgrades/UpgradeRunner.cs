@@ -34,11 +34,6 @@ internal sealed class UpgradeRunner(PreparedDatabaseUpgrade prepared, FleetWork 
             }
             catch (Exception error) when (step <= UpgradeStep.Switch && IsDefinite(error) && prepared.Plan is not null)
             {
-                if (
-                    RecipeSurvey.Reword(error.Message) != error.Message
-                    || error.Message.Contains(" the secret ", StringComparison.Ordinal)
-                )
-                    work.Output.WriteWarning("Give a recipe's settings and secrets to this command with -Setting.");
                 await TryHandBackAsync(step).ConfigureAwait(false);
                 throw;
             }

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Fleet.Signing;
 
@@ -17,6 +18,8 @@ internal static class PlanReview
             return "switches in spite of -CopyOnly";
         if (plan.LosesData && !request.AcceptDataLoss)
             return "loses data without -AcceptDataLoss";
+        if (plan.Accept?.Except(Consent.Of(request.Accept).With(Harm.Loss, request.AcceptDataLoss).Names).Any() == true)
+            return "accepts a harm that -Accept does not name";
         if (plan.MaxPauseMilliseconds > request.MaxPauseMilliseconds)
             return "has a longer pause limit";
         if (plan.Excluded.Except(request.Exclude ?? []).FirstOrDefault(address => !IsOut(address)) is { } excluded)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Compose.Agents;
 using VersionManager.Recipes.Compose.Docker;
 using VersionManager.Recipes.Compose.Driving;
@@ -24,6 +25,7 @@ internal static partial class ComposeCommand
     {
         Libc.SetUmask(0b000_111_111);
         var process = Hook.OfThisProcess(Console.Out);
+        FrontEnd.Current = FrontEnd.Of(name => process[name]) ?? FrontEnd.Compose;
         switch (words)
         {
             case ["_agent"]:
@@ -58,7 +60,7 @@ internal static partial class ComposeCommand
             var engine = new Engine(process.Variables);
             var project = new Project(engine, arguments.ComposeOptions, arguments.Service);
             var workspace = new Workspace($"{project.Service.Project}.{project.Service.Name}");
-            var sidecars = new Sidecars(engine, project.Service, workspace, terminal);
+            var sidecars = new Sidecars(engine, project.Service, workspace, terminal) { Consent = arguments.Consent };
             if (arguments.Command == "status")
             {
                 new Status(engine, project, sidecars, terminal).Show(workspace.Load());

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 
@@ -58,7 +59,7 @@ internal readonly record struct FollowerSpace(long Free, long Total)
     public string? Warning(string application, string older) =>
         IsLow
             ? $"The active version's disk has only {CopyMeter.Size(Free)} free, and {older} does not follow below "
-                + $"{CopyMeter.Size(Reserve)}. Add space, or give up the rollback: run 'Stop-AppVersion {application} {older} "
-                + "-RemoveState', and delete that version's folder if Get-AppFolder still lists it."
+                + $"{CopyMeter.Size(Reserve)}. Add space, or give up the rollback: "
+                + $"{FrontEnd.Current.GiveUpRollback(application, older)}."
             : null;
 }

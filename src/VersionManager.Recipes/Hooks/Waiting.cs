@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Recipes.Hooks;
 
@@ -13,7 +14,7 @@ internal static class Waiting
         for (long attempt = start; !condition(); attempt = Stopwatch.GetTimestamp())
         {
             if (Stopwatch.GetElapsedTime(start) > timeout)
-                throw new HookException($"{failure} after {timeout.TotalSeconds:0} s. See Get-VmLog.");
+                throw new HookException($"{failure} after {timeout.TotalSeconds:0} s. See {FrontEnd.Current.Log}.");
             Thread.Sleep(Stopwatch.GetElapsedTime(attempt) + TimeSpan.FromMilliseconds(50));
         }
     }

@@ -11,7 +11,7 @@ internal sealed record ExportFolder(string State, string Mount, string Target, b
 {
     public static readonly Rule ImmovableData = Rule.Refusal(
         "The data cannot be renamed out of {mount}, which is a file system of its own.",
-        "Grant a disk with Set-AppFolder, and switch to a new version first."
+        $"Grant a disk with {FrontEnd.Current.GrantFolder}, and switch to a new version first."
     );
 
     public static readonly Rule UnreachableData = Rule.Refusal(

@@ -7,7 +7,8 @@ namespace VersionManager.Recipes.Hosts;
 /// <summary>The decisions about paths that all imports and exports share.</summary>
 internal static class HostRules
 {
-    public const string ShareFolder = "run this before the import: Set-AppFolder {application} Shared FOLDER -Node NODE";
+    public static string ShareFolder =>
+        $"run this before the import: {FrontEnd.Current.GrantFolder} {{application}} Shared FOLDER -Node NODE";
 
     public static readonly Rule SpecialPath = Rule.Refusal("'{path}' must be an absolute path without special characters.");
 
@@ -34,7 +35,7 @@ internal static class HostRules
     public static readonly Rule LogFileStops = Rule.Warning(
         Harm.None,
         "The server stops writing to {file}.",
-        "Whatever watches that file must read: Get-VmLog {application} -Node NODE"
+        $"Whatever watches that file must read: {FrontEnd.Current.Log} {{application}} -Node NODE"
     );
 
     /// <summary>Whether the node forwards clients to the guest. Otherwise the host accepts them where the server did.</summary>
@@ -80,7 +81,7 @@ internal sealed record DataDisk(string Mount, string NodeMount, string? Granted 
     public static readonly Rule OtherDisk = Rule.Warning(
         Harm.None,
         "The data is on {mount}, but later versions keep theirs in the node's data folder.",
-        "Before you publish one, run Set-AppFolder {application} Disk PATH, with a folder outside the data. "
+        $"Before you publish one, run {FrontEnd.Current.GrantFolder} {{application}} Disk PATH, with a folder outside the data. "
             + "Otherwise its export may be refused."
     );
 

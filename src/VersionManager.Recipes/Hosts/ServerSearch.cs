@@ -12,7 +12,7 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
 {
     public static readonly Rule ServerInContainer = Rule.Refusal(
         "The server runs in a container or a guest.",
-        "For PostgreSQL in Docker Compose, use Invoke-DatabaseUpgrade -ComposeFile. Otherwise stop it, run the host's package of "
+        $"For PostgreSQL in Docker Compose, use {FrontEnd.Current.UpgradeCompose}. Otherwise stop it, run the host's package of "
             + "the same version on its data as a systemd service, and import that."
     );
 

@@ -114,15 +114,12 @@ public sealed class UpgradeDecisionTests
         string[] log =
         [
             """{"ready":true,"message":"Version 15 follows.","lagBytes":0}""",
-            """{"ready":false,"message":"It has ended.","warning":"Or run 'Stop-AppVersion a 15' if it still lists it."}""",
+            """{"ready":false,"message":"It has ended.","warning":"Add space."}""",
             """{"progress":0.5,"message":"Comparing"}""",
             "{ no report",
         ];
 
-        Assert.Equal(
-            "It has ended. A quick way back is not ready. Or run 'vmcompose finish', and delete the old data.",
-            Terminal.Reword(Status.Describe(log)!)
-        );
+        Assert.Equal("It has ended. A quick way back is not ready. Add space.", Status.Describe(log));
     }
 
     private static string Json(Journal journal) => JsonSerializer.Serialize(journal, ComposeJson.Default.Journal);

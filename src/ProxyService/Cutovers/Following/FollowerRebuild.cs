@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Guests.Model;
 using VersionManager.Hosting;
 using VersionManager.ProxyService.FollowRecords;
@@ -27,7 +28,7 @@ internal sealed class FollowerRebuild(
 
     /// <summary>Starts a rebuild, unless one is running or the version follows.</summary>
     /// <exception cref="RefusalException">The version is not meant to follow, or a rebuild would not help.</exception>
-    public async Task StartAsync(ReleaseKey older, CancellationToken cancellation)
+    public async Task StartAsync(ReleaseKey older, Consent consent, CancellationToken cancellation)
     {
         string application = older.Application;
         if (followers.OfActive(application) is not { } record || record.Predecessor != older.Version)
@@ -63,17 +64,17 @@ internal sealed class FollowerRebuild(
         Show(application, new CommandProgress(null, "Starting"));
         // This stays on record if the daemon dies, or if a cutover or a restart kills the hook.
         loop.SetRebuildFailure(active, "It was interrupted.");
-        _tasks.Run(token => RunAsync(active, token), error => TrafficLog.Crashed(log, application, error));
+        _tasks.Run(token => RunAsync(active, consent, token), error => TrafficLog.Crashed(log, application, error));
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _tasks.DisposeAsync();
 
-    private async Task RunAsync(ReleaseKey active, CancellationToken cancellation)
+    private async Task RunAsync(ReleaseKey active, Consent consent, CancellationToken cancellation)
     {
         try
         {
-            if (await loop.RunOnceAsync(active, Rebuilding, cancellation) is { } run)
+            if (await loop.RunOnceAsync(active, hook => Rebuilding(hook, consent), cancellation) is { } run)
                 loop.SetRebuildFailure(
                     active,
                     run is { IsReported: true, Report.NeedsRebuild: false } ? null : run.Report.Message
@@ -90,11 +91,11 @@ internal sealed class FollowerRebuild(
         }
     }
 
-    private Hook Rebuilding(Hook hook) =>
+    private Hook Rebuilding(Hook hook, Consent consent) =>
         hook with
         {
             Timeout = migrations.DeadlineOf(store.Find(hook.Release)?.Manifest),
-            Variables = new Dictionary<string, string>(hook.Variables) { ["VM_REBUILD"] = "1" },
+            Variables = new Dictionary<string, string>(hook.Variables) { ["VM_REBUILD"] = "1", ["VM_ACCEPT"] = $"{consent}" },
             Progress = said => Show(hook.Release.Application, said),
         };
 

@@ -115,7 +115,7 @@ internal sealed class CutoverAdmission(
     {
         TrafficRecord record = versions.View.TrafficOf(application);
         var target = new ReleaseKey(application, cutover.To);
-        return cutover is { IsAutomatic: true, CopiesData: true, Rejoins: false, CopyOnly: false, Signature: null }
+        return cutover is { IsAutomatic: true, CopiesData: true, Rejoins: false, CopyOnly: false, Signature: null, Accept: null }
             && !record.NeedsOperator
             && record.Awaits(cutover.To)
             && cutover.Excluded.SequenceEqual(record.Cluster.Excluded)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Compose.Driving;
@@ -20,6 +21,7 @@ internal sealed record Arguments(string Command)
           -f, --file FILE            as for docker compose; so are -p, --project-directory, --env-file and --profile
           --dry-run                  show the plan, and change nothing
           -y, --yes                  ask for no confirmation
+          --accept ID                go on despite the finding that a refusal has named, or Loss, Access or WrongResult
           --from IMAGE               the old image, if its container is gone
           --max-pause SECONDS        the time for copying the last writes (default 10)
           --json                     end with the result as a line of JSON
@@ -36,6 +38,8 @@ internal sealed record Arguments(string Command)
     public bool PrintsJson { get; init; }
 
     public string? From { get; init; }
+
+    public Consent Consent { get; init; } = Consent.None;
 
     public TimeSpan MaxPause { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -59,6 +63,7 @@ internal sealed record Arguments(string Command)
                     {
                         ComposeOptions = [.. parsed.ComposeOptions, parts[0], Value()],
                     },
+                ["--accept", ..] => parsed with { Consent = parsed.Consent.With(Accepted(Value())) },
                 ["--from", ..] => parsed with { From = Value() },
                 ["--max-pause", ..] => parsed with { MaxPause = Seconds(Value()) },
                 ["--dry-run"] => parsed with { IsDryRun = true },
@@ -76,6 +81,11 @@ internal sealed record Arguments(string Command)
             ? throw new HookException("The Compose file cannot be standard input.")
             : parsed;
     }
+
+    private static string[] Accepted(string text) =>
+        text.Split(',') is var names && names.All(Consent.IsName)
+            ? names
+            : throw new HookException($"--accept needs the id that a refusal has named, not '{text}'.");
 
     private static TimeSpan Seconds(string text) =>
         double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double seconds)

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Compose.Docker;
 using VersionManager.Recipes.Compose.Plans;
 using VersionManager.Recipes.Os;
@@ -17,6 +18,9 @@ internal sealed class Sidecars(Engine engine, Service service, Workspace workspa
 
     /// <summary>The superuser and its password, as hooks get them.</summary>
     public Dictionary<string, string> Login { get; set; } = [];
+
+    /// <summary>The harms that the hooks let pass.</summary>
+    public Consent Consent { get; init; } = Consent.None;
 
     public string ServerName => $"vmcompose.{workspace.Key}.server";
 
@@ -138,6 +142,8 @@ internal sealed class Sidecars(Engine engine, Service service, Workspace workspa
     private Dictionary<string, string> HookVariables(Journal journal)
     {
         Dictionary<string, string> variables = VolumeLayout.InContainer.HookVariables(journal);
+        variables["VM_ACCEPT"] = Consent.ToString();
+        variables[FrontEnd.Variable] = FrontEnd.Current.Name;
         // Some images have one of their own.
         variables["POSTGRES_PASSWORD"] = "";
         foreach ((string name, string value) in Login)

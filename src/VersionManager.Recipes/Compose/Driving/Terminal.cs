@@ -1,29 +1,17 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Compose.Driving;
 
 /// <summary>What the operator sees. Names from a database or a container reach the terminal without control characters.</summary>
-internal sealed partial class Terminal(TextWriter output, TextWriter errors)
+internal sealed class Terminal(TextWriter output, TextWriter errors)
 {
     private readonly HashSet<string> _warned = [];
     private string _activity = "";
 
     /// <summary>What the last comparison has covered.</summary>
     public string? Verification { get; private set; }
-
-    /// <summary>The recipe's messages name the cmdlets of a managed server.</summary>
-    public static string Reword(string message)
-    {
-        message = GivingUp().Replace(message, "run 'vmcompose finish', and delete the old data.");
-        return message
-            .Replace(" See Get-VmLog.", "")
-            .Replace(", or run Sync-AppVersion -Data", "")
-            .Replace("-MaxPause", "--max-pause")
-            .Replace("Switch again.", "Run the command again.");
-    }
 
     /// <summary>A hook's line of JSON; null for any other line.</summary>
     public static JsonObject? ParseReport(string line)
@@ -74,11 +62,8 @@ internal sealed partial class Terminal(TextWriter output, TextWriter errors)
     {
         try
         {
-            writer.WriteLine(Hook.OneLine(Reword(line)));
+            writer.WriteLine(Hook.OneLine(line));
         }
         catch (IOException) { }
     }
-
-    [GeneratedRegex("run 'Stop-AppVersion .*? still lists it[.]")]
-    private static partial Regex GivingUp();
 }

@@ -108,7 +108,7 @@ internal sealed class Export(Hook hook) : IExport
         HostProcess process =
             HostProcess.InGuest(hook, "etcd").LastOrDefault(each => each.Arguments.Contains("--data-dir"))
             ?? throw new HookException(
-                $"etcd does not run in the guest of {_new.Application} {_new.Version}. See Get-AppTraffic."
+                $"etcd does not run in the guest of {_new.Application} {_new.Version}. See {FrontEnd.Current.ShowTraffic}."
             );
         (IsOrigin ? [] : Host.CheckProgram(Program)).Require();
         var member = RunningMember.Observe(process with { Program = Program, Account = Account.Current });

@@ -67,8 +67,11 @@ internal sealed partial record ImportFacts(
             .. Member.Config is null ? [] : DecideFile(options),
             .. Disk.Check(application),
             .. HostRules.CheckLogs(application, Member.Options.Find("ETCD_LOG_OUTPUTS")?.Split(',') ?? []),
-            Finding.Note("The member keeps its id and its name. The log moves to Get-VmLog."),
-            Finding.Note($"Make the next release with New-AppRelease -Recipe etcd -User {user} -Port tcp/{client}, tcp/{peer}."),
+            Finding.Note($"The member keeps its id and its name. The log moves to {FrontEnd.Current.Log}."),
+            Finding.Note(
+                $"Make the next release with {FrontEnd.Current.MakeRelease} -Recipe etcd -User {user} "
+                    + $"-Port tcp/{client}, tcp/{peer}."
+            ),
         ];
         if (Service.Unit is null)
             findings.Add(ImportWithoutUnit.Of());

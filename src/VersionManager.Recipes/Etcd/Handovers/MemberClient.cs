@@ -136,7 +136,7 @@ internal sealed class MemberClient(Hook hook, MemberOptions options, Endpoint cl
         }
         throw new HookException(
             $"The client port does not respond: {cause?.TrimEnd('.')}. If it needs another certificate, set ETCD_ROOT_CERT_FILE "
-                + $"and ETCD_ROOT_KEY_FILE with Set-AppSetting, to files that {Account.Current.User} can read."
+                + $"and ETCD_ROOT_KEY_FILE with {FrontEnd.Current.SetOption}, to files that {Account.Current.User} can read."
         );
     }
 }

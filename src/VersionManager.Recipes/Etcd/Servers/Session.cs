@@ -17,7 +17,7 @@ internal sealed class Session(Port port, string? password) : IDisposable
 {
     public static readonly Rule NoRootPassword = Rule.Refusal(
         "Authentication is enabled.",
-        "Set the secret ETCD_ROOT_PASSWORD with Set-AppSetting on every node."
+        $"Set the secret ETCD_ROOT_PASSWORD with {FrontEnd.Current.SetOption} on every node."
     );
     public static readonly Rule LoginFails = Rule.Refusal("Cannot log in with ETCD_ROOT_PASSWORD: {error}.");
 

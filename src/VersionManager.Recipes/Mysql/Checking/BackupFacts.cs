@@ -15,7 +15,8 @@ internal sealed record BackupFacts(Version From, Version To, string Release, str
     public static readonly Rule BackupNeedsNewProgram = Rule.Warning(
         Harm.None,
         "The mariadb-backup of {series} does not support the new server, even if it reports success.",
-        "Until the host has the new one, run: Invoke-VmGuest {version} -Node NODE -OutFile backup.xb -Command {command}"
+        $"Until the host has the new one, run: {FrontEnd.Current.RunInGuest} {{version}} -Node NODE "
+            + "-OutFile backup.xb -Command {command}"
     );
 
     /// <summary>Null for MySQL, and for a server that has no socket on the host, and so no such job.</summary>

@@ -42,7 +42,7 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
     );
     public static readonly Rule NoSpaceForCopy = Rule.Refusal(
         "{target} needs {size} of free space for the copy.",
-        "Free some, or grant another disk with Set-AppFolder."
+        $"Free some, or grant another disk with {FrontEnd.Current.GrantFolder}."
     );
 
     public static readonly Rule CopyLocksTables = Rule.Warning(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
@@ -12,7 +13,8 @@ internal abstract class PhysicalCopy(ServerPair servers)
     /// <summary>The free space that a copy leaves, because the source may be on the same disk.</summary>
     public const long Reserve = 128 << 20;
 
-    protected const string DiskFull = "The disk is nearly full. Free some space, or grant another disk with Set-AppFolder.";
+    protected static readonly string DiskFull =
+        $"The disk is nearly full. Free some space, or grant another disk with {FrontEnd.Current.GrantFolder}.";
     private const string Layout = "SELECT CONCAT(@@innodb_page_size, @@innodb_data_file_path)";
 
     /// <summary>The bytes of the source's tablespaces, with their free pages.</summary>

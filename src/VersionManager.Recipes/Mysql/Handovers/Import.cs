@@ -18,7 +18,7 @@ internal sealed class Import(Hook hook) : IImport
 
     public static readonly Rule LoginFailsOnHost = Rule.Refusal(
         "Cannot log in to the server. {problem}",
-        "Set MYSQL_ROOT_PASSWORD, and MYSQL_ROOT_USER for another account, with Set-AppSetting."
+        $"Set MYSQL_ROOT_PASSWORD, and MYSQL_ROOT_USER for another account, with {FrontEnd.Current.SetOption}."
     );
 
     public (string Account, string[] Data) Origin => (hook.Require("ORIGIN_ACCOUNT"), [hook.Require("ORIGIN_DATA")]);

@@ -87,7 +87,8 @@ internal static class ImportPlan
             plan = file.AddTo(plan);
         string[] notes =
         [
-            "The release's my.cnf and this node's MYSQL_NODE_CONFIG replace the option files. The log moves to Get-VmLog.",
+            "The release's my.cnf and this node's MYSQL_NODE_CONFIG replace the option files. "
+                + $"The log moves to {FrontEnd.Current.Log}.",
             $"Later releases need -Recipe mysql -User {user} -Port tcp/{server.Port}{(isClustered ? " -Clustered" : "")}"
                 + (state is ["/var/lib/mysql"] ? "." : $" -State {string.Join(',', state)}."),
         ];

@@ -69,7 +69,7 @@ internal static class ImportRules
     public static readonly Rule EnvironmentLost = Rule.Warning(
         Harm.None,
         "The guest does not get the unit's TZ or LD_PRELOAD.",
-        "Set them with Set-AppSetting."
+        $"Set them with {FrontEnd.Current.SetOption}."
     );
     public static readonly Rule ExternalLogin = Rule.Warning(
         Harm.None,

@@ -26,7 +26,7 @@ internal static class StartRules
     );
     public static readonly Rule NoRootPassword = Rule.Refusal(
         "A new server needs the secret MYSQL_ROOT_PASSWORD.",
-        "Set it with Set-AppSetting."
+        $"Set it with {FrontEnd.Current.SetOption}."
     );
 
     /// <summary>Reads the output of mysqld --version.</summary>

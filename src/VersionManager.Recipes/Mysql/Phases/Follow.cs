@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Checking;
@@ -144,7 +145,7 @@ internal sealed class Follow(ServerPair servers)
             select $"{table.Table}",
         ];
         if (tooLarge.Length > 0)
-            state += $", needs Compare-AppVersion -Data for {Names.List(tooLarge)}";
+            state += $", needs {FrontEnd.Current.Compare} for {Names.List(tooLarge)}";
         if (verifier.Problem is string difference)
             ReportEnd(difference);
         // For a copy that waits, false would abort the cutover.

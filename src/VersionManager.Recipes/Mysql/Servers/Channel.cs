@@ -1,5 +1,6 @@
 using System.Globalization;
 using MySqlConnector;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 
@@ -84,7 +85,7 @@ internal abstract class Channel(Session server, string name)
     public static string WithoutPassword(string error) =>
         error.Contains("IDENTIFIED", StringComparison.OrdinalIgnoreCase)
         || error.Contains("SET PASSWORD", StringComparison.OrdinalIgnoreCase)
-            ? "Replication has failed at a statement that sets a password. See Get-VmLog."
+            ? $"Replication has failed at a statement that sets a password. See {FrontEnd.Current.Log}."
             : error;
 
     /// <summary>The operator's channel, which stays within a version.</summary>

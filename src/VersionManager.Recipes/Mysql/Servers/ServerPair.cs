@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 
@@ -114,7 +115,9 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
         if (IsDenied() && File.Exists(state.Fence))
             state.Send(ManagerCommands.Restart, hook);
         if (IsDenied())
-            throw new HookException($"{server.Name} denies the account {Server.Account}. Restart-AppVersion creates it again.");
+            throw new HookException(
+                $"{server.Name} denies the account {Server.Account}. {FrontEnd.Current.Restart} creates it again."
+            );
         return true;
     }
 }

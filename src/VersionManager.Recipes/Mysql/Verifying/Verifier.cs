@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
@@ -90,7 +91,8 @@ internal sealed class Verifier : IDisposable
         _servers.Hook.Report(Evidence);
         throw new HookException(
             $"These tables kept changing while they were compared, and are too large for the pause: {Names.List(tables)}. "
-                + "Stop schema changes and TRUNCATE on them, or raise -MaxPause. With cascades, XA, or a compressed or encrypted "
+                + $"Stop schema changes and TRUNCATE on them, or raise {FrontEnd.Current.PauseOption}. "
+                + "With cascades, XA, or a compressed or encrypted "
                 + "binary log, a busy table needs a primary key that divides it into ranges, such as an integer."
         );
     }

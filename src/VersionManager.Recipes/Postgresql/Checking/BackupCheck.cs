@@ -55,7 +55,7 @@ internal static partial class BackupCheck
     public static readonly Rule HostClientsTooOld = Rule.Warning(
         Harm.None,
         "The host's pg_dump and pg_basebackup are version {client}, and will refuse this server.",
-        "Have backup jobs run {bin}/pg_dump -h {socket}, with Invoke-VmGuest if only the release has it. "
+        $"Have backup jobs run {{bin}}/pg_dump -h {{socket}}, with {FrontEnd.Current.RunInGuest} if only the release has it. "
             + "Or, on Debian, install postgresql-client-{major} and put "
             + "'* * {major} {socket}:{port} *' into /etc/postgresql-common/user_clusters."
     );

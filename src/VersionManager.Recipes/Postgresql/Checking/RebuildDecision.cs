@@ -14,7 +14,7 @@ internal static class RebuildDecision
     );
     public static readonly Rule RebuildFailed = Rule.Refusal(
         "The rebuild of version {version} has failed: {error}.",
-        "Run Sync-AppVersion -Data again."
+        $"Run {FrontEnd.Current.Rebuild} again."
     );
     public static readonly Rule RollbackWillBeRefused = Rule.Warning(Harm.None, "A rollback will be refused: {cause}");
 

@@ -33,7 +33,7 @@ internal static class CollationDecision
     );
     public static readonly Rule RepairNeedsOperator = Rule.Refusal(
         "The server takes no clients until its indexes suit the changed {libraries}.",
-        "Connect with 'Invoke-VmGuest {application} {version} -Node NODE -Interactive "
+        $"Connect with '{FrontEnd.Current.RunInGuest} {{application}} {{version}} -Node NODE -Interactive "
             + "-Command {bin}/psql, -h, {folder}, -p, {port}, -U, {user}, DATABASE'. "
             + "The repair continues when you have made a change and disconnected, or at the next start."
     );
@@ -49,12 +49,13 @@ internal static class CollationDecision
     public static readonly Rule IndexesNotRebuilt = Rule.Warning(
         Harm.None,
         "Version {version} runs with indexes from before the change of {libraries}, so queries can miss rows.",
-        "Run Restart-AppVersion, or under Patroni switch to a new version. Either rebuilds them."
+        $"Run {FrontEnd.Current.Restart}, or under Patroni switch to a new version. Either rebuilds them."
     );
     public static readonly Rule HostLibrariesReplaced = Rule.Warning(
         Harm.None,
         "The host has replaced the C library, ICU or locales, and version {version} still uses the old ones.",
-        "If they sort differently, its next start rebuilds indexes while clients wait. Run Restart-AppVersion at a quiet time."
+        "If they sort differently, its next start rebuilds indexes while clients wait. "
+            + $"Run {FrontEnd.Current.Restart} at a quiet time."
     );
     public static readonly Rule StaleCollationVersion = Rule.Warning(
         Harm.None,
@@ -122,7 +123,8 @@ internal static class CollationDecision
         if (isStandby)
             return Unrepaired(version, changed, hasPatroni: false, isAccepted: false);
         string remedy =
-            !hasOwnLibraries ? "Rebuild them first with Restart-AppVersion, or under Patroni with a switch to a new version."
+            !hasOwnLibraries
+                ? $"Rebuild them first with {FrontEnd.Current.Restart}, or under Patroni with a switch to a new version."
             : guest is null ? "Switch to a release that uses the host's programs, and export that."
             : "Upgrade the host and its locales to the release's suite, or switch to a release that uses the host's programs.";
         return HostSortsDifferently.When(changed is not [], Describe(changed), remedy);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
@@ -56,7 +57,7 @@ internal static class RepairStatus
             AssertNoProblem();
             if (waited.Elapsed.TotalMinutes > 4)
             {
-                hook.Print("The indexes are being rebuilt for a changed sort order. See Get-VmLog.");
+                hook.Print($"The indexes are being rebuilt for a changed sort order. See {FrontEnd.Current.Log}.");
                 return false;
             }
         }

@@ -68,9 +68,10 @@ internal static class MethodDecision
             return $"A rollback would be refused: {string.Join("; ", refusals)}.";
         if (planned.Method == CopyMethod.Followed)
             return null;
+        string remedy = $"Raise it together with {FrontEnd.Current.PauseOption}, or run {FrontEnd.Current.Rebuild}.";
         string?[] overfull = [ManyLargeObjects.Id, LargeRefreshedViews.Id];
         return planned.Findings.FirstOrDefault(found => overfull.Contains(found.Id)) is { } cause
-            ? $"{cause with { Message = $"{cause.Message} Raise it together with -MaxPause, or run Sync-AppVersion -Data." }}"
+            ? $"{cause with { Message = $"{cause.Message} {remedy}" }}"
             : "A rollback would copy everything.";
     }
 

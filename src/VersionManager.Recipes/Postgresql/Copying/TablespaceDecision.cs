@@ -15,7 +15,7 @@ internal sealed class TablespaceDecision(ServerDisks source, ServerDisks target,
     );
     public static readonly Rule NoTablespaceFolder = Rule.Refusal(
         "the target has no folder for tablespace {name} on the file system of {location}",
-        "(share one with Set-AppFolder, name it in POSTGRES_TABLESPACE_FOLDERS, and restart the target)"
+        $"(share one with {FrontEnd.Current.GrantFolder}, name it in POSTGRES_TABLESPACE_FOLDERS, and restart the target)"
     );
     public static readonly Rule NoSpaceForTablespace = Rule.Refusal(
         "the copy of tablespace {names} needs {size}, but only {free} are free on its file system"

@@ -53,7 +53,7 @@ internal static partial class ClusterImport
     );
     public static readonly Rule RestoreCommandFolder = Rule.Warning(
         Harm.None,
-        "restore_command may need a folder that you must share with Set-AppFolder."
+        $"restore_command may need a folder that you must share with {FrontEnd.Current.GrantFolder}."
     );
 
     public static void Plan(ImportFacts facts, ImportDraft draft)

@@ -15,7 +15,7 @@ internal static class FolderImport
     public static readonly Rule ArchiverFolders = Rule.Warning(
         Harm.None,
         "The archiver can write only to the shared folders.",
-        "Share any other that it needs with Set-AppFolder, and check pg_stat_archiver afterwards."
+        $"Share any other that it needs with {FrontEnd.Current.GrantFolder}, and check pg_stat_archiver afterwards."
     );
     public static readonly Rule Syslog = Rule.Warning(
         Harm.None,
@@ -59,7 +59,7 @@ internal static class FolderImport
         if (facts.Archiver is not null)
             ShareArchives(facts, facts.Archiver, draft);
         if (server["logging_collector"] == "off")
-            draft.Note("The server's log goes to Get-VmLog.");
+            draft.Note($"The server's log goes to {FrontEnd.Current.Log}.");
         else if (server["log_directory"] is ['/', ..] logs)
             draft.Share("The log", logs.TrimEnd('/'));
         draft.AddIf(server["log_destination"].Contains("syslog", StringComparison.Ordinal), Syslog);

@@ -70,7 +70,8 @@ internal sealed class Import(Hook hook) : IImport
             if (waited.Elapsed.TotalSeconds > 30)
             {
                 throw new HookException(
-                    $"Not all of the {standbys} standbys are streaming. See Get-VmLog on their nodes, or export them."
+                    $"Not all of the {standbys} standbys are streaming. "
+                        + $"See {FrontEnd.Current.Log} on their nodes, or export them."
                 );
             }
             Thread.Sleep(100);

@@ -65,7 +65,8 @@ internal static partial class PatroniImport
         draft.Settings["POSTGRES_PATRONI_BIN"] = HostPaths.Parent(program);
         draft.Origin = draft.Origin with { Patroni = new(program, patroni.Start, string.Join(' ', limits)) };
         draft.Note(
-            "Patroni runs in the guest, with its local configuration in the secret POSTGRES_PATRONI and its log in Get-VmLog.",
+            "Patroni runs in the guest, with its local configuration in the secret POSTGRES_PATRONI "
+                + $"and its log in {FrontEnd.Current.Log}.",
             "Its dynamic configuration permanently gets ignore_slots for the recipe's slots"
                 + (limits is [] ? "." : $", and {string.Join(", ", limits)}."),
             "Patroni then drops no slot with the plugin pgoutput. Drop those of your own consumers from a former leader.",

@@ -81,7 +81,7 @@ internal sealed record ServerFacts(
 
     public static readonly Rule LoginFailsOnHost = Rule.Refusal(
         "Cannot query the server on its socket as {user}: {error}.",
-        "If it needs another superuser or a password, set POSTGRES_USER or POSTGRES_PASSWORD with Set-AppSetting."
+        $"If it needs another superuser or a password, set POSTGRES_USER or POSTGRES_PASSWORD with {FrontEnd.Current.SetOption}."
     );
 
     /// <summary>A parameter that the query names, or that is always set.</summary>

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Collations;
@@ -56,7 +57,7 @@ internal static class Lifecycle
         for (int attempt = 0; !IsReady(options.Data); attempt++)
         {
             if (killed.IsCancellationRequested || (attempt > (Patroni.IsRunning ? 6000 : 500) && options.Postmaster is null))
-                throw new HookException("The server did not start. See Get-VmLog.");
+                throw new HookException($"The server did not start. See {FrontEnd.Current.Log}.");
             Thread.Sleep(20);
         }
     }

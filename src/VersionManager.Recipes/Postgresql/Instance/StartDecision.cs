@@ -13,7 +13,7 @@ internal static partial class StartDecision
     );
     public static readonly Rule NoSuperuserPassword = Rule.Refusal(
         "The superuser needs a password.",
-        "Set the secret POSTGRES_PASSWORD with Set-AppSetting."
+        $"Set the secret POSTGRES_PASSWORD with {FrontEnd.Current.SetOption}."
     );
     public static readonly Rule PasswordLineBreak = Rule.Refusal("POSTGRES_PASSWORD must not contain a line break.");
     public static readonly Rule OutsideStateFolders = Rule.Refusal(

@@ -15,7 +15,7 @@ internal sealed class Pooler(Options options)
     public static readonly Rule PoolerDown = Rule.Warning(
         Harm.None,
         "POOLER_PORT is set, but no PgBouncer runs yet.",
-        "It needs an active release of this module's recipe. Get-AppTraffic shows other causes."
+        $"It needs an active release of this module's recipe. {FrontEnd.Current.ShowTraffic} shows other causes."
     );
 
     public const string Effects =

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Servers;
 
@@ -275,7 +276,7 @@ internal sealed class Verifier : IDisposable
                 .. indexed.SelectMany(table => table.State.UncheckedIndexes),
                 .. waiting == 0
                     ? []
-                    : new[] { $"indexes of {waiting} tables: not checked yet; Compare-AppVersion -Data does that" },
+                    : new[] { $"indexes of {waiting} tables: not checked yet; {FrontEnd.Current.Compare} does that" },
             ],
         };
     }

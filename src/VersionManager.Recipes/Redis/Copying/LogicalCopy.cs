@@ -70,7 +70,7 @@ internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopy
         if (servers.Source.Info.CopyMilliseconds is var needed && needed >= 2L * servers.MaxPause)
             throw new HookException(
                 $"Recent writes cannot be replayed on {_target.Label}: {_problem}. "
-                    + $"A full copy needs -MaxPause of about {needed} ms."
+                    + $"A full copy needs {FrontEnd.Current.PauseOption} of about {needed} ms."
             );
         servers.Hook.Report([FullCopyInPause.Of(_problem)]);
     }

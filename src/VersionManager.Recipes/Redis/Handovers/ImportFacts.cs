@@ -224,7 +224,7 @@ internal sealed partial record ImportFacts(
         );
         yield return Finding.Note(
             $"The release's redis.conf replaces {Service.Config}, and CONFIG REWRITE saves to the data folder. "
-                + "The log moves to Get-VmLog."
+                + $"The log moves to {FrontEnd.Current.Log}."
         );
         if (Password + SecretConfig != "")
             yield return Finding.Note("Passwords and ACL users are stored as secrets of the application on this node.");

@@ -57,7 +57,7 @@ internal sealed partial class ImportPlanner(Hook hook, ImportFacts[] servers)
         _findings.Add(Finding.Note($"Later releases need {options}."));
         _files["redis.conf"] =
             "# The settings of the imported server. For a later version, copy the .conf files of this folder and use\n"
-            + $"# New-AppRelease {options}\n{_files["redis.conf"]}";
+            + $"# {FrontEnd.Current.MakeRelease} {options}\n{_files["redis.conf"]}";
         AddMembership(servers[^1]);
 
         Dictionary<string, string> settings = new() { [Variables.BindMode.Name] = "exact" };

@@ -27,7 +27,7 @@ internal sealed partial record ServerFacts(
 
     public static readonly Rule UnusableServer = Rule.Refusal(
         "Cannot use the server at port {port}: {error}.",
-        "Set REDIS_PASSWORD, and REDIS_USER for an ACL user with all permissions, with Set-AppSetting."
+        $"Set REDIS_PASSWORD, and REDIS_USER for an ACL user with all permissions, with {FrontEnd.Current.SetOption}."
     );
     public static readonly Rule SentinelNamed = Rule.Refusal("That is a Sentinel.", NameTheServer);
     public static readonly Rule StillLoading = Rule.Refusal("The server is still loading its data.");

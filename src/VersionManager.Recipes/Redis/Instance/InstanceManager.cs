@@ -135,7 +135,9 @@ internal sealed class InstanceManager
         while (!server.TryOpen())
         {
             if (_process!.WaitForExit(5))
-                throw new HookException($"The server of version {_options.Hook["VM_VERSION"]} has exited. See Get-VmLog.");
+                throw new HookException(
+                    $"The server of version {_options.Hook["VM_VERSION"]} has exited. See {FrontEnd.Current.Log}."
+                );
         }
         if (server.LogIn() is null && server.HasConfig)
             Attempt(() => Describe(server));
@@ -206,7 +208,9 @@ internal sealed class InstanceManager
     {
         Stop(process);
         if (!process.WaitForExit(TimeSpan.FromSeconds(30)))
-            throw new HookException($"The server of version {_options.Hook["VM_VERSION"]} does not stop. See Get-VmLog.");
+            throw new HookException(
+                $"The server of version {_options.Hook["VM_VERSION"]} does not stop. See {FrontEnd.Current.Log}."
+            );
     }
 
     // Otherwise a disk that was full for a moment would leave the guest running with only some of its servers.

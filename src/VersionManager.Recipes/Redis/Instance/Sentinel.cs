@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
@@ -55,7 +56,7 @@ internal sealed class Sentinel(Options options)
             {
                 if (_process.HasExited || clock.Elapsed.TotalSeconds > 30)
                     throw new HookException(
-                        $"The Sentinel of version {options.Hook["VM_VERSION"]} does not start. See Get-VmLog."
+                        $"The Sentinel of version {options.Hook["VM_VERSION"]} does not start. See {FrontEnd.Current.Log}."
                     );
             }
         }

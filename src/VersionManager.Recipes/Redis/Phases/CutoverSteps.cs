@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
@@ -33,7 +34,7 @@ internal sealed class CutoverSteps(Options options, bool isOnlyServer) : ICutove
     {
         if (options.Hook.ComparesEverything)
             Verifier.CompareWaiting(ServerPair.Connect(options));
-        options.Hook.Readiness(true, "The copy is checked only by its switch, or by Compare-AppVersion -Data.");
+        options.Hook.Readiness(true, $"The copy is checked only by its switch, or by {FrontEnd.Current.Compare}.");
     }
 
     public void Follow()

@@ -18,7 +18,7 @@ internal sealed record MethodCheck(CheckedServer Source, CheckedServer Target, b
     );
     public static readonly Rule SaveExceedsPause = Rule.Refusal(
         "With 'appendonly no', {target} needs over {time} ms to save the data.",
-        "Turn it on, or increase -MaxPause."
+        $"Turn it on, or increase {FrontEnd.Current.PauseOption}."
     );
     public static readonly Rule ModuleMissing = Rule.Warning(
         Harm.None,

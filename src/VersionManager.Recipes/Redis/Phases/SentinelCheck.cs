@@ -15,7 +15,7 @@ internal sealed class SentinelCheck(string state)
     public static readonly Rule ExternalSentinel = Rule.Warning(
         Harm.None,
         "Sentinel runs on other hosts.",
-        "Keep -MaxPause below its down-after-milliseconds."
+        $"Keep {FrontEnd.Current.PauseOption} below its down-after-milliseconds."
     );
     public static readonly Rule SentinelLineIgnored = Rule.Warning(
         Harm.None,

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Servers;
@@ -211,7 +212,7 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
             : _ledger!.Summarize(
                 _keyspace.Databases.Count,
                 _findings.Unproven,
-                "busy, and too large to read again within -MaxPause; its length and expiry time agree"
+                $"busy, and too large to read again within {FrontEnd.Current.PauseOption}; its length and expiry time agree"
             );
         List<string> excused =
         [

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Protocol;
@@ -51,7 +52,8 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
     public static string? RefuseScan(long cost, long maxPause) =>
         cost / (10 * AllowancePerMillisecond) is var needed && needed > maxPause
             ? "The pause would have to compare all keys, because of a flush, SWAPDB, a restart, too many writes, or writes that "
-                + $"cannot be replayed. Switch at a quiet time, use a -MaxPause above {needed} ms, or set REDIS_VERIFY to off."
+                + $"cannot be replayed. Switch at a quiet time, use a {FrontEnd.Current.PauseOption} above {needed} ms, "
+                + "or set REDIS_VERIFY to off."
             : null;
 
     public static long BytesPerSecond(Hook hook) => (long)Variables.VerifyRate.Number(hook) << 20;

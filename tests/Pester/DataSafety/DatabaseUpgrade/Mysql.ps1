@@ -32,7 +32,7 @@ BeforeAll {
 AfterAll { Remove-VmTestbed "mysql-$PID" }
 
 It 'says how to give the password' {
-    "$((Invoke-Upgrade $newer).Errors)" | Should -BeLike '*MYSQL_ROOT_PASSWORD*with -Setting*'
+    "$((Invoke-Upgrade $newer).Errors)" | Should -BeLike '*MYSQL_ROOT_PASSWORD*with Invoke-DatabaseUpgrade -Setting*'
 }
 
 It 'refuses a unit that would start the new version on the old data' {
