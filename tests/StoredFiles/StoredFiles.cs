@@ -19,10 +19,10 @@ internal sealed class StoredFiles : IDisposable
         }
     }
 
-    public static TheoryData<string> Releases => ["904ad65", "139efe0", "5edadbf", "2638c51", "b53150a4", "ccea9d24"];
+    public static TheoryData<string> Releases => ["904ad65", "139efe0", "5edadbf", "2638c51", "b53150a4", "ccea9d24", "abdca0c4"];
 
     /// <summary>The releases that have cutovers, events and write journals.</summary>
-    public static TheoryData<string> CutoverReleases => ["5edadbf", "2638c51", "b53150a4", "ccea9d24"];
+    public static TheoryData<string> CutoverReleases => ["5edadbf", "2638c51", "b53150a4", "ccea9d24", "abdca0c4"];
 
     /// <summary>The folder that contains <see cref="DataFolder"/>.</summary>
     public string Root { get; } = Directory.CreateTempSubdirectory("vm-stored-").FullName;

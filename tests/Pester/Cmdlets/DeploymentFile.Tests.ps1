@@ -228,7 +228,7 @@ Describe 'A deployment file' -Tag Unit {
         "$($node.Name) $($node.Tags)" | Should -Be 'df2 given'
     }
 
-    It 'deploys as <_> has generated it' -ForEach '2638c51', 'b53150a4', 'ccea9d24' {
+    It 'deploys as <_> has generated it' -ForEach '2638c51', 'b53150a4', 'ccea9d24', 'abdca0c4' {
         $null = New-AppDeployment $folder df1 -Application shop -Start run -KeyFolder "$folder/keys" 6>$null
         (Get-Content "$PSScriptRoot/../../StoredFiles/$_/deploy.psd1") -replace "'n(\d)'", "'df`$1'" |
             Set-Content -LiteralPath "$folder/deploy.psd1"

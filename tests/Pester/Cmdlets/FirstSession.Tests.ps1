@@ -107,7 +107,7 @@ Describe 'Completion in a new session' -Tag Unit {
         (Get-Item "$TestDrive/data/VersionManager/known-fleet.json").UnixMode | Should -Be '-rw-------'
     }
 
-    It 'reads the file that <_> stored' -ForEach '139efe0', '5edadbf', '2638c51', 'b53150a4', 'ccea9d24' {
+    It 'reads the file that <_> stored' -ForEach '139efe0', '5edadbf', '2638c51', 'b53150a4', 'ccea9d24', 'abdca0c4' {
         Copy-Item "$PSScriptRoot/../../StoredFiles/$_/known-fleet.json" "$TestDrive/data/VersionManager"
 
         Complete-InNewSession 'Get-AppVersion store ', 'Test-VmNode stored' |

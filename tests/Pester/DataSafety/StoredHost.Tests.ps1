@@ -8,7 +8,7 @@ BeforeDiscovery {
     $hosts = Get-Item "$PSScriptRoot/../../StoredFiles/*-host" | ForEach-Object {
         @{ Release = $_.Name -replace '-host'; Folder = $_.FullName }
     }
-    $newest = 'ccea9d24'
+    $newest = 'abdca0c4'
     $recipes = 'etcd', 'mysql', 'postgresql', 'redis'
 }
 
@@ -161,7 +161,7 @@ foreach ($each in $hosts) {
         elseif ($version -eq '1.0' -or $each.Release -ne '2638c51') {
             Describe $title -Tag DataSafety -ForEach $current -Fixture $tests
         }
-        if ($version -eq '2.0' -and $each.Release -ne '2638c51') {
+        if ($version -eq '2.0' -and $each.Release -in 'b53150a4', 'ccea9d24') {
             Describe 'The host that <Release> has imported and switched, with a power cut while its folders move' -Tag Long `
                 -ForEach ($current + @{ Switches = 'its own' }) -Fixture $tests
         }

@@ -238,6 +238,7 @@ public sealed class StoredFileTests
     [InlineData("2638c51", "utf-8")]
     [InlineData("b53150a4", "utf-8")]
     [InlineData("ccea9d24", "utf-8")]
+    [InlineData("abdca0c4", "utf-8")]
     public void EditedFiles_WithByteOrderMarkAndCrLf_AreRead(string release, string encoding)
     {
         using var files = new StoredFiles(release);

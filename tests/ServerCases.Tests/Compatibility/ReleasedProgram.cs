@@ -5,7 +5,7 @@ namespace VersionManager.ServerCases.Compatibility;
 /// <summary>The vmrecipe of the newest release, or of VM_STORED_RELEASE. It is built once from the git history.</summary>
 public sealed class ReleasedProgram
 {
-    private const string Newest = "ccea9d24";
+    private const string Newest = "abdca0c4";
 
     public ReleasedProgram()
     {

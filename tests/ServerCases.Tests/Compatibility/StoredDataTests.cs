@@ -12,6 +12,10 @@ public sealed class StoredDataTests
     [InlineData("b53150a4", "mysql")]
     [InlineData("b53150a4", "postgresql")]
     [InlineData("b53150a4", "redis")]
+    [InlineData("ccea9d24", "etcd")]
+    [InlineData("ccea9d24", "mysql")]
+    [InlineData("ccea9d24", "postgresql")]
+    [InlineData("ccea9d24", "redis")]
     public async Task DataFolder_OpenedByTheCurrentRecipe_IsServed(string release, string recipe)
     {
         await using var server = new StoredServer(release, recipe);

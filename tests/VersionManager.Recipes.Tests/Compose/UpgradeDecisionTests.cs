@@ -1,6 +1,7 @@
 using System.Text.Json;
 using VersionManager.Recipes.Compose.Driving;
 using VersionManager.Recipes.Compose.Plans;
+using VersionManager.Tests;
 using static VersionManager.Recipes.Tests.Compose.Samples;
 using static VersionManager.Recipes.Tests.Compose.ServiceTests;
 
@@ -67,6 +68,14 @@ public sealed class UpgradeDecisionTests
     }
 
     [Fact]
+    public void Journal_OfARelease_OpensWhole()
+    {
+        string stored = Recorded.Text("../StoredFiles/abdca0c4-upgrades/journal.json");
+
+        StoredFiles.AssertPreserved(stored, Json(JsonSerializer.Deserialize(stored, ComposeJson.Default.Journal)!));
+    }
+
+    [Fact]
     public void Plan_ForOtherLibraries_LabelsBothVersions()
     {
         Journal journal = UpgradeDecision.Plan("1", "v", Release(15), Release(15, libraries: "musl"))!;
@@ -109,7 +118,7 @@ public sealed class UpgradeDecisionTests
     }
 
     [Fact]
-    public void Status_ShowsTheLastReport_InTheWordsOfCompose()
+    public void Status_ShowsTheLastReport()
     {
         string[] log =
         [
