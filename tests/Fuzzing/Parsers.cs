@@ -2,6 +2,7 @@ using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Contracts.Shadows;
@@ -34,6 +35,7 @@ public static class Parsers
             ["client-packet"] = ReadClientPacket,
             ["command-frame"] = ReadCommandFrame,
             ["configuration"] = ReadConfiguration,
+            ["consent"] = ReadConsent,
             ["archive-command"] = RecipeParsers.ReadArchiveCommand,
             ["connection-info"] = RecipeParsers.ReadConnectionInfo,
             ["datagram-header"] = ReadDatagramHeader,
@@ -337,6 +339,13 @@ public static class Parsers
         {
             // The end, or no message.
         }
+    }
+
+    private static void ReadConsent(byte[] input)
+    {
+        string text = Consent.Parse(Encoding.UTF8.GetString(input)).ToString();
+        Check(Consent.Parse(text).ToString() == text, "Consent is read as it was written.");
+        Check(text.All(c => char.IsAsciiLetterOrDigit(c) || ",:%._~-".Contains(c)), "Consent is one word in a shell.");
     }
 
     private static void ReadPauseLimit(byte[] input)
