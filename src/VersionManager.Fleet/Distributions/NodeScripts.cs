@@ -24,7 +24,7 @@ internal sealed class NodeScripts(NodeConnection connection, string sudo, string
         // The braces keep a partial script from running.
         using var input = new MemoryStream(
             Encoding.UTF8.GetBytes(
-                $"{{\n{settings}set -- {ShellText.Join(arguments)}\n{Read("sources.sh")}{Read(script)}}} </dev/null\n"
+                $"{{\n{settings}set -- {ShellText.Join(arguments)}\n{Read("sources.sh")}{Read("copy.sh")}{Read(script)}}} </dev/null\n"
             )
         );
         string command = $"PATH=$PATH:/usr/sbin:/sbin; trap 's=$?; cat >/dev/null; exit $s' EXIT; {sudo}sh -e";

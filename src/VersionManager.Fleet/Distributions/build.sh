@@ -25,11 +25,8 @@ unshare --mount --pid --ipc --uts --fork --kill-child --mount-proc \
 programs=
 for folder in "$@"; do
     [ -d "$folder" ] || continue
-    mkdir -p "$root$folder"
-    # A copy runs no query that is worth compiling, so it does without LLVM.
-    tar -C "$folder" --dereference --ignore-failed-read --exclude='llvmjit*' --exclude=bitcode -c . |
-        tar -C "$root$folder" --skip-old-files -x
-    programs="$programs $root$folder"
+    copy_folder "$folder" postgres
+    programs="$programs .$folder"
 done
 if [ -n "$previous" ]; then
     # The sources may no longer have the installed version.
@@ -42,14 +39,11 @@ if [ -n "$previous" ]; then
     fi
     mkdir -p "$root/usr/lib/vmproxy-previous"
     mv "$work/previous/usr/bin" "$root/usr/lib/vmproxy-previous"
-    programs="$programs $root/usr/lib/vmproxy-previous"
+    programs="$programs ./usr/lib/vmproxy-previous"
 fi
 # Those programs keep the libraries that the new suite has dropped, as they would after apt full-upgrade.
 # shellcheck disable=SC2086
-[ -z "$programs" ] || find $programs -type f \( -perm -100 -o -name '*.so' \) -exec ldd {} + 2>/dev/null |
-    sed -n 's|.* => \(/usr\)\?\(/lib/[^ ]*\) .*|/usr\2|p' | sort -u | while read -r library; do
-    [ -e "$root$library" ] || [ -L "$root$library" ] || install -D -m 644 "$library" "$root$library"
-done
+[ -z "$programs" ] || copy_libraries $programs
 
 chroot "$root" locale -a >"$work/locales"
 locale -a | grep -vxFf "$work/locales" | sed 's/^/missing locale /'
