@@ -1,7 +1,9 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
@@ -12,6 +14,8 @@ namespace VersionManager.Bench.Peers;
 /// <summary>A daemon on a host of the lab.</summary>
 internal sealed class LabNode : IAsyncDisposable
 {
+    private static readonly X509Certificate2 FleetKey = CreateFleetKey();
+
     private readonly string _folder = Directory.CreateTempSubdirectory("vmbench-vmproxy-").FullName;
     private readonly string[] _program;
     private Process _daemon;
@@ -44,6 +48,21 @@ internal sealed class LabNode : IAsyncDisposable
         {
             BaseAddress = new Uri("http://vmproxy/"),
         };
+    }
+
+    /// <summary>Makes the daemon a peer of the lab's others, as Install-VmNode does.</summary>
+    public async Task JoinFleetAsync(IPAddress address)
+    {
+        using HttpClient client = Client();
+        using HttpResponseMessage response = await client.PostAsync("v1/fleet/request", null);
+        string pem = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        var request = CertificateRequest.LoadSigningRequestPem(pem, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(address);
+        request.CertificateExtensions.Add(names.Build());
+        using X509Certificate2 certificate = request.Create(FleetKey, FleetKey.NotBefore, FleetKey.NotAfter, [1]);
+        var joining = new JoinFleetRequest(certificate.ExportCertificatePem(), [FleetKey.ExportCertificatePem()]);
+        await CheckAsync(client.PutAsJsonAsync("v1/fleet", joining, ContractsJson.Default.JoinFleetRequest));
     }
 
     /// <summary>Kills the daemon and starts it again. Its guests keep running.</summary>
@@ -124,6 +143,15 @@ internal sealed class LabNode : IAsyncDisposable
         await Subprocess.EndAsync(_daemon);
         await Subprocess.RunAsync([.. _program, "uninstall-network", .. Folders]);
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private static X509Certificate2 CreateFleetKey()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=vmbench", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
+        return request.CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddYears(1));
     }
 
     private Process StartDaemon() => Subprocess.StartSilent([.. _program, "serve", .. Folders, "--config", Configuration]);

@@ -86,6 +86,7 @@ internal sealed class VmProxyPeer(string daemonPath, bool offload, Tunnel? tunne
             """
         );
         _nodes.Add(node);
+        await node.JoinFleetAsync(host.Address);
         var manifest = new ReleaseManifest
         {
             Application = "bench",

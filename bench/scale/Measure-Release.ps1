@@ -47,7 +47,8 @@ $release = @{ Path = $folder; Application = 'scale'; Start = '/bin/sleep', 'infi
 try {
     $first, $second = & (Join-Path $PSScriptRoot '../../scripts/New-Testbed.ps1') -Name $testbed -Nodes 2
     $nodes = $first, $second | Connect-VmNode
-    $null = $nodes | Install-VmNode -DaemonPath (Join-Path $Artifacts 'vmproxy/vmproxy') -WarningAction SilentlyContinue
+    $key = New-VmFleetKey (Join-Path $first.Folder 'fleet.pem')
+    $null = $nodes | Install-VmNode -DaemonPath (Join-Path $Artifacts 'vmproxy/vmproxy') -FleetKey $key.Path -WarningAction SilentlyContinue
     Write-Tree $folder $Files
 
     Measure-Step 'make' $first { New-AppRelease @release -Version 1.0 }

@@ -73,7 +73,7 @@ function Write-DebianControl {
     $folder = [IO.Directory]::CreateDirectory("$Root/DEBIAN").FullName
     (Get-Content scripts/build/debian/control) -replace '@([A-Z]+)@', { $values[$_.Groups[1].Value] } |
         Set-Content -LiteralPath "$folder/control"
-    Copy-Item scripts/build/debian/postinst, scripts/build/debian/prerm, scripts/build/debian/postrm $folder
+    Copy-Item ('preinst', 'postinst', 'prerm', 'postrm' -replace '^', 'scripts/build/debian/') $folder
     # For dpkg --verify, which knows no other algorithm.
     $files | ForEach-Object { [IO.Path]::GetRelativePath($Root, $_.FullName) } |
         ForEach-Object { env -C $Root md5sum $_ } | Set-Content -LiteralPath "$folder/md5sums"

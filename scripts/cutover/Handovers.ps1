@@ -42,7 +42,7 @@ function Export-HostService {
     Invoke-DemoHandover -Demo $Demo -Stage 'export' -Version '2.0' -Command { Export-AppVersion @export -Force }
 
     Set-WorkloadStage -Demo $Demo -Name 'uninstall'
-    $null = Uninstall-VmNode -Node $Demo.VmNodes -Force 6>&1 | Write-PlanNote -Demo $Demo
+    $null = Uninstall-VmNode -Node $Demo.VmNodes -RemoveState -Force 6>&1 | Write-PlanNote -Demo $Demo
     Wait-Workload -Demo $Demo -Requests $script:StageRequests
     Write-Done -Demo $Demo 'VersionManager is uninstalled, and the clients are still being served'
     Restart-DemoHost -Demo $Demo -Stage 'second reboot'

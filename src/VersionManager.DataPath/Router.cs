@@ -52,7 +52,10 @@ public sealed class Router : IAsyncDisposable
         _log = new RouterLog(options.Loggers.CreateLogger<Router>());
         _rules = new NodeRules(RuleOptions, options.Tools);
         _sets = new KernelSets(_rules, _log);
-        _peers = new PeerTable(options.PeerStore, options.UnmanagedLifetime, options.Time);
+        _peers = new PeerTable(options.PeerStore, options.UnmanagedLifetime, options.Time)
+        {
+            IsIsolated = () => options.Authentication.IsIsolated,
+        };
         // The last cells are the datagram thread's and the kernel's.
         _usage = new UsageTable(options.Threads + 2, options.Time);
         _context = new RouterContext(options, _peers, _usage, _sets, _log);
@@ -291,6 +294,7 @@ public sealed class Router : IAsyncDisposable
         LegacyTranslations.Delete(_options.NodeAddress, initial);
         _sets.Start();
         _offload?.Start();
+        AskOlder();
         _saver = _options.Time.CreateTimer(_ => SavePeers(), null, SaveInterval, SaveInterval);
         _log.Started(_options.NodeAddress, _options.Uplink, _options.OverlayPort, _options.Threads);
     }

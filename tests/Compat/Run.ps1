@@ -13,6 +13,7 @@ function Invoke-CompatibilityRun {
         HasRecipes = -not $hasModule -or (Test-Path -LiteralPath "$Earlier/module/VersionManager/recipes")
         Loads = @{}; ResetLookups = @(); ClusterKeys = [Collections.Generic.List[string]]::new()
     }
+    $usersKey, $env:VM_FLEET_KEY = $env:VM_FLEET_KEY, "$($run.Folder)/fleet.pem"
     try {
         Start-EarlierFleet $run
         Update-Fleet -Run $run -MixedSeconds $MixedSeconds
@@ -25,6 +26,7 @@ function Invoke-CompatibilityRun {
         throw
     }
     finally {
+        $env:VM_FLEET_KEY = $usersKey
         $run.Loads.Values | Where-Object Client | ForEach-Object { $_.Client.Process.Kill() }
         Close-Demo -Demo $run
     }
@@ -66,6 +68,8 @@ function Update-Fleet {
         Assert-SameGuest -Run $Run -Expected $guests
         Write-Done $Run "$node runs $($node.DaemonBuild); all $($guests.Count) guests kept their process ids"
         if ($node -eq $Run.VmNodes[0]) {
+            # Releases spread only among nodes with the key, which the earlier daemons get without a restart.
+            $null = $Run.VmNodes | Select-Object -Skip 1 | Install-VmNode -DaemonPath "$($Run.Earlier)/vmproxy/vmproxy"
             Publish-Version -Run $Run -Application sourcerouter -Major 2 -Node $node.Name
             Write-Done $Run 'sourcerouter 2.0 spread from the new daemon to the earlier ones'
         }

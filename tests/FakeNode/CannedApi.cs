@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -23,6 +24,9 @@ public sealed class CannedApi : IAsyncDisposable
 
     // The client makes it up, so responses name it as @SHADOW_ID@.
     private string? _shadowId;
+
+    // The field that GET /v1/node gains when the node joins a fleet.
+    private string _fleetKeys = "";
 
     private CannedApi(WebApplication application) => _application = application;
 
@@ -47,6 +51,7 @@ public sealed class CannedApi : IAsyncDisposable
         Release();
         _answers.Clear();
         _rollout = new();
+        _fleetKeys = "";
         _requests.Clear();
         Defaults();
     }
@@ -112,6 +117,14 @@ public sealed class CannedApi : IAsyncDisposable
         return new CertificateRequest("CN=fake", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
     }
 
+    private static string FingerprintsIn(JsonNode joining) =>
+        JsonSerializer.Serialize(
+            joining["authorities"]!
+                .AsArray()
+                .Select(pem => X509Certificate2.CreateFromPem((string)pem!).GetCertHash(HashAlgorithmName.SHA256))
+                .Select(hash => Convert.ToHexStringLower(hash)[..16])
+        );
+
     private async Task AnswerAsync(HttpContext http)
     {
         using MemoryStream body = new();
@@ -120,6 +133,8 @@ public sealed class CannedApi : IAsyncDisposable
         string key = $"{http.Request.Method} {http.Request.Path}";
         if (key.EndsWith("/commit", StringComparison.Ordinal))
             _shadowId = (string?)JsonNode.Parse(body.ToArray())?["shadow"]?["id"];
+        if (key == "PUT /v1/fleet")
+            _fleetKeys = $"\"fleetKeys\":{FingerprintsIn(JsonNode.Parse(body.ToArray())!)},";
         CannedAnswer answer =
             http.Request.Path.StartsWithSegments("/v1/rollouts") && !_answers.ContainsKey(key)
                 ? await _rollout.AnswerAsync(http, body.ToArray())
@@ -137,6 +152,8 @@ public sealed class CannedApi : IAsyncDisposable
             return;
         http.Response.ContentType = answer.Status < 400 ? "application/json" : "application/problem+json";
         string text = answer.Body.Replace("@SHADOW_ID@", _shadowId, StringComparison.Ordinal);
+        if (key == "GET /v1/node" && text.StartsWith("{\"id\"", StringComparison.Ordinal))
+            text = text.Insert(1, _fleetKeys);
         // Without a length Kestrel sends chunks, with one it does not, so that the client meets both.
         if (text.Length % 2 == 0)
             http.Response.ContentLength = System.Text.Encoding.UTF8.GetByteCount(text);

@@ -19,6 +19,7 @@ param(
 $ErrorActionPreference = 'Stop'
 $scratch = [IO.Directory]::CreateTempSubdirectory('vm-stored-').FullName
 $env:XDG_DATA_HOME = $scratch
+$env:VM_FLEET_KEY = "$scratch/fleet.pem"
 Import-Module "$Build/module/VersionManager/VersionManager.psd1"
 Import-Module "$PSScriptRoot/../../module/testbed/VersionManager.Testbed.psd1"
 . "$PSScriptRoot/RecipeData.ps1"

@@ -89,10 +89,10 @@ internal static class StatusText
         if (!node.RequiresSignature)
             yield return "this node runs any release, even an unsigned one (Install-VmNode -AllowedSigner changes that)";
         if (node.FleetKeys is null)
-            yield return "this node accepts any host as a peer (Install-VmNode -FleetKey changes that)";
+            yield return "this node has no fleet key, so it has no peers (Install-VmNode gives it the key)";
         if (node.KeylessNodes is { } keyless)
-            yield return $"nodes without the fleet key are still accepted: {string.Join(", ", keyless)} "
-                + "(Install-VmNode -FleetKey gives it to them, 'vmproxy forget ADDRESS' removes one that is gone)";
+            yield return $"these nodes lack the fleet key, and exchange no releases with this one: {string.Join(", ", keyless)} "
+                + "(Install-VmNode gives it to them, 'vmproxy forget ADDRESS' removes one that is gone or not yours)";
         foreach (string warning in node.Warnings ?? [])
             yield return warning;
     }

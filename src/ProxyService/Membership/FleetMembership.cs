@@ -45,6 +45,8 @@ internal sealed class FleetMembership
         }
         if (certificate is not null || _state is { IsLost: true })
             authentication.Join(certificate, _state?.Older.Select(IPAddress.Parse) ?? []);
+        else
+            authentication.Isolate();
         authentication.OlderChanged += SaveOlder;
     }
 
@@ -63,7 +65,7 @@ internal sealed class FleetMembership
             ?
             [
                 "The node's certificate is damaged or for another address: no other node's daemon accepts this one. "
-                    + "Install-VmNode -FleetKey makes another.",
+                    + "Install-VmNode makes another.",
             ]
             : [];
 
@@ -82,8 +84,7 @@ internal sealed class FleetMembership
 
     /// <summary>Joins a fleet, or gets another certificate or other keys in it.</summary>
     /// <param name="request">What an operator signed.</param>
-    /// <param name="known">The nodes that are known now. They may go on without a certificate until they have joined
-    /// too.</param>
+    /// <param name="known">The nodes that are known now. Their guests stay reachable until they have joined too.</param>
     /// <exception cref="RefusalException">The certificate is not the node's.</exception>
     public void Join(JoinFleetRequest request, IEnumerable<IPAddress> known)
     {
@@ -133,7 +134,7 @@ internal sealed class FleetMembership
         new(
             ProblemCode.InvalidRequest,
             $"The certificate is not for {_address} and this node's key.",
-            "Have the fleet key sign the node's own request (POST /v1/fleet/request); Install-VmNode -FleetKey does both.",
+            "Have the fleet key sign the node's own request (POST /v1/fleet/request); Install-VmNode does both.",
             inner
         );
 

@@ -77,7 +77,8 @@ internal sealed class NodeMetrics(
         text.Counter("vmproxy_records_ignored_total", "Records of peers that lacked a valid signature.");
         foreach ((ProblemCode code, long count) in ignored.Counts.All)
             text.Add(count, ("code", code.ToString()));
-        text.Gauge("vmproxy_fleet_key", "0 while the node accepts any host as a peer.").Add(membership.Keys is null ? 0 : 1);
+        text.Gauge("vmproxy_fleet_key", "0 while the node has no fleet key, and thus no peers.")
+            .Add(membership.Keys is null ? 0 : 1);
         text.Counter(
             "vmproxy_releases_refused_total",
             "Releases that were refused: unsigned, by an untrusted key, changed or expired."

@@ -1,5 +1,7 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Deployments;
 using VersionManager.Fleet.Install;
 
 namespace VersionManager.Cmdlets;
@@ -11,6 +13,9 @@ namespace VersionManager.Cmdlets;
 /// again. Before each restart, the new daemon checks the node's configuration, address and state. If it then fails to start, the
 /// previous daemon is restored. Either failure stops the rollout. A node with the Debian package vmproxy runs that package's
 /// programs: nothing is copied to it.
+///
+/// Nodes accept only each other as peers, by certificates that the fleet key signs. The first installation creates that key as
+/// ~/.ssh/vm-fleet.pem. You need the same file to add a node.
 /// </remarks>
 /// <example>
 /// <code>Connect-VmNode n1, n2, n3 | Install-VmNode</code>
@@ -22,7 +27,7 @@ namespace VersionManager.Cmdlets;
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Install-VmNode -FleetKey ~/fleet.pem</code>
-/// <para>Makes the daemons authenticate each other, with a key from New-VmFleetKey.</para>
+/// <para>Installs a separate fleet, with its own key from New-VmFleetKey.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Install-VmNode -Address 192.168.56.0/24</code>
@@ -37,6 +42,7 @@ namespace VersionManager.Cmdlets;
 public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
 {
     private readonly List<NodeReference> _given = [];
+    private readonly List<NodeReference> _confirmed = [];
     private FleetInstaller? _installer;
 
     /// <inheritdoc/>
@@ -81,9 +87,9 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     [Parameter]
     public SwitchParameter RequireSignedRecords { get; set; }
 
-    /// <summary>The fleet key file, from New-VmFleetKey. Daemons that have joined the fleet accept only each other as peers. The
-    /// nodes of a running fleet join one at a time. To rotate the key, list further files: their nodes are accepted too. If
-    /// omitted, nodes stay in their fleet.</summary>
+    /// <summary>The fleet key file, from New-VmFleetKey. To rotate the key, list further files: their nodes are accepted too. If
+    /// omitted, nodes stay in their fleet, and the others get the key in the file that the variable VM_FLEET_KEY names, or else
+    /// in ~/.ssh/vm-fleet.pem. That file is created unless the nodes belong to a fleet.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     [LocalPath]
@@ -114,6 +120,13 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     [Parameter]
     public SwitchParameter Force { get; set; }
 
+    /// <summary>The ids of harmful findings to accept, as a refusal names them.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
+
     private protected override string Activity => "Installing the daemon";
 
     private protected override string DetachAdvice =>
@@ -141,6 +154,7 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
             )
         )
             return;
+        _confirmed.Add(node);
         Enqueue(
             node,
             (target, output, cancellation) =>
@@ -161,8 +175,22 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
         if (AllowedSigner is not null && _given.Count > 0)
             Progress.Begin("Checking the signatures of running versions", _given.Count);
         RunWorkflow(work => _installer!.CheckSignersAsync(_given, work));
+        bool isDryRun = IsWhatIf;
+        RunWorkflow(async work =>
+        {
+            try
+            {
+                await _installer!.ChooseKeyAsync(isDryRun ? _given : _confirmed, [], work, isDryRun).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is NodeException or InstallArgumentException)
+            {
+                work.Fail(error, (error as NodeException)?.Node);
+            }
+        });
         base.EndProcessing();
     }
+
+    private protected override void AfterWork() => _installer!.Warnings().ToList().ForEach(WriteWarning);
 
     /// <summary>The request of a deployment file's section. It reads no file until it is used.</summary>
     internal static InstallRequest RequestOf(ParameterSection section, VmCmdlet caller)
@@ -182,6 +210,9 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
             AllowedSigner = caller.FullPathsOf(AllowedSigner),
             AllowedOperator = caller.FullPathsOf(AllowedOperator),
             FleetKey = caller.FullPathsOf(FleetKey),
+            DefaultFleetKey = caller.FullPathOf(
+                Environment.GetEnvironmentVariable("VM_FLEET_KEY") is [_, ..] named ? named : $"~/.ssh/{DeploymentKeys.FleetKey}"
+            )!,
             IPv6 = given.ContainsKey(nameof(IPv6)) ? IPv6.IsPresent : null,
             RequireSignedRecords = given.ContainsKey(nameof(RequireSignedRecords)) ? RequireSignedRecords.IsPresent : null,
             Address = Address,

@@ -109,15 +109,15 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
                 ? "only releases of trusted publishers run"
                 : "the node runs any release, even an unsigned one. Install-VmNode -AllowedSigner changes that"
         );
+        string peers = node.Capabilities.Contains(Capability.FleetKeyRequired) ? "no host" : "any host";
         yield return new NodeCheck(
             node.Name,
             "FleetKey",
             node.FleetKeys.Count > 0 && node.KeylessNodes.Count == 0,
             false,
-            node.FleetKeys.Count == 0 ? "its daemon accepts any host as a peer. Install-VmNode -FleetKey changes that"
+            node.FleetKeys.Count == 0 ? $"it has no fleet key, so its daemon accepts {peers} as a peer. Run Install-VmNode"
                 : node.KeylessNodes.Count == 0 ? $"its daemon accepts only nodes of the fleet {node.FleetKeys[0]}"
-                : $"nodes without the fleet key are still accepted: {string.Join(", ", node.KeylessNodes)}. "
-                    + "Install-VmNode -FleetKey gives it to them"
+                : FleetSplit.OfEarlierPeers(node.KeylessNodes)
         );
     }
 

@@ -46,6 +46,9 @@ public static class Capability
     /// <summary>Joins a fleet that has a key.</summary>
     public const string FleetKey = "fleet-key";
 
+    /// <summary>Has no peers without a fleet key.</summary>
+    public const string FleetKeyRequired = "fleet-key-required";
+
     /// <summary>Supports <c>hooks.follow</c> in <c>release.json</c>.</summary>
     public const string FollowHook = "follow-hook";
 
@@ -177,6 +180,7 @@ public static class Capability
         Events,
         FileUpload,
         FleetKey,
+        FleetKeyRequired,
         FollowHook,
         GatewayAssets,
         GatewaySettings,

@@ -14,9 +14,9 @@ namespace VersionManager.Contracts.Control;
 /// <param name="RequiresSignature">Whether the node runs only releases signed by a trusted publisher; otherwise it runs any
 /// release.</param>
 /// <param name="FleetKeys">The fingerprints of the fleet keys whose nodes it accepts (<see cref="FleetFingerprint"/>), its own
-/// fleet's first; null where it accepts any host as a peer.</param>
-/// <param name="KeylessNodes">The addresses of nodes that it accepts though they have not joined the fleet yet; null for
-/// none.</param>
+/// fleet's first; null without a key, when it has no peers.</param>
+/// <param name="KeylessNodes">The addresses of earlier peers that have not joined the fleet yet, and exchange no releases or
+/// tombstones with it; null for none.</param>
 /// <param name="Ip6Address">The host's IPv6 address, which its guests have too; null where guests have no IPv6.</param>
 public sealed record NodeInfo(
     string Id,

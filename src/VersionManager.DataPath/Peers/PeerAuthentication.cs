@@ -1,15 +1,17 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
+using VersionManager.Contracts.Wire;
 using VersionManager.Kernel.Networking;
 
 namespace VersionManager.DataPath.Peers;
 
 /// <summary>
-/// What this node demands of a host before it takes it for a node: nothing until the node has joined a fleet, and from then on
-/// that the host proves itself by its <see cref="NodeCertificate"/>. Nodes that were known before may go on without until they
-/// have joined too, so that a running fleet gets its key one node after another.
+/// What this node demands of a host before it takes it for a node: that it proves itself by its <see cref="NodeCertificate"/>.
+/// Nodes that were known before may carry on their guests' traffic without one, so that a running fleet gets its key one node
+/// after another. One of them may be a stranger, so they exchange no releases and no tombstones.
 /// </summary>
+/// <remarks>It demands nothing until <see cref="Join"/> or <see cref="Isolate"/>, one of which a daemon calls first.</remarks>
 public sealed class PeerAuthentication
 {
     // Handshakes cost memory and time, and anybody can begin one.
@@ -32,6 +34,12 @@ public sealed class PeerAuthentication
     /// <summary>The nodes that were known before this one joined the fleet, and have not proved themselves yet.</summary>
     public IReadOnlyCollection<IPAddress> Older => [.. _state.Older.Select(Ipv4.ToAddress)];
 
+    /// <summary>Whether the node has never had a fleet key, and therefore has no peers.</summary>
+    public bool IsIsolated => _state.IsIsolated;
+
+    /// <summary>Accepts no host as a peer until the node joins a fleet.</summary>
+    public void Isolate() => _state = new State(IsClosed: true, Certificate: null, []) { IsIsolated = true };
+
     /// <summary>Joins a fleet, or goes on in one.</summary>
     /// <param name="certificate">The node's certificate; null where it is lost: then nobody can prove anything to the
     /// node.</param>
@@ -51,6 +59,13 @@ public sealed class PeerAuthentication
         State state = _state;
         return state.IsClosed && !state.Older.Contains(host);
     }
+
+    /// <summary>Whether a host must prove itself on a connection between daemons with this purpose.</summary>
+    internal bool IsRequiredOf(uint host, string purpose) =>
+        IsRequiredOf(host) || (purpose is "sync" or "synced" or MarkMessage.Purpose && IsOlder(host));
+
+    /// <summary>Whether a host is one of the <see cref="Older"/> nodes.</summary>
+    internal bool IsOlder(uint host) => _state.Older.Contains(host);
 
     /// <summary>Records that a host proved to be a node of the fleet: from now on it always has to.</summary>
     internal void Proved(uint host)
@@ -85,5 +100,8 @@ public sealed class PeerAuthentication
     /// log.</summary>
     internal bool IsNewStranger(uint host) => _strangers.Count < MostStrangers && _strangers.TryAdd(host, true);
 
-    private sealed record State(bool IsClosed, NodeCertificate? Certificate, ImmutableHashSet<uint> Older);
+    private sealed record State(bool IsClosed, NodeCertificate? Certificate, ImmutableHashSet<uint> Older)
+    {
+        public bool IsIsolated { get; init; }
+    }
 }

@@ -47,6 +47,11 @@ public sealed class PeerConnector(
         byte[] request = Request(purpose, application, version);
         string what = application is null ? $"'{purpose}'" : $"'{purpose}' of {application} {version}";
         uint address = Ipv4.ToUInt32(node);
+        if (authentication is { IsIsolated: true })
+            throw new PeerConnectException("This node has no fleet key, so it has no peers. Run Install-VmNode.")
+            {
+                Found = PeerState.Unmanaged,
+            };
         if (authentication?.Certificate is { } certificate)
         {
             try
@@ -58,13 +63,13 @@ public sealed class PeerConnector(
             catch (PeerConnectException error) when (error is { Status: StreamStatus.None, InnerException: not SocketException })
             {
                 // It may not have joined the fleet yet; or it has, and lost its certificate.
-                if (authentication.IsRequiredOf(address))
+                if (authentication.IsRequiredOf(address, purpose))
                     throw error.InnerException is AuthenticationException
                         ? error
                         : await WithoutCertificateAsync(node, connectWithin, cancellation);
             }
         }
-        else if (authentication?.IsRequiredOf(address) == true)
+        else if (authentication?.IsRequiredOf(address, purpose) == true)
         {
             throw await WithoutCertificateAsync(node, connectWithin, cancellation);
         }

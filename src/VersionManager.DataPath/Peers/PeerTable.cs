@@ -57,6 +57,10 @@ internal sealed class PeerTable(
     /// <summary>Raised, on any thread, when there is no room for another node: seldom, however many there are.</summary>
     public event Action? Full;
 
+    /// <summary>Whether this node has no peers now. Known nodes then count as down and get no traffic. They are not forgotten,
+    /// because the daemon must not decide without them.</summary>
+    public Func<bool> IsIsolated { get; init; } = () => false;
+
     /// <summary>The nodes' IPv6 addresses.</summary>
     public PeerAddresses Ip6 { get; } = new(known);
 
@@ -72,6 +76,8 @@ internal sealed class PeerTable(
     {
         if (!_entries.TryGetValue(address, out Entry? entry))
             return PeerState.Unknown;
+        if (entry.IsNode && IsIsolated())
+            return PeerState.Unauthenticated;
         return !entry.IsNode && Environment.TickCount64 >= entry.Until ? PeerState.Unknown : entry.State;
     }
 
@@ -80,13 +86,13 @@ internal sealed class PeerTable(
         _entries.TryGetValue(address, out Entry? entry) && entry.State == PeerState.Unmanaged;
 
     /// <summary>Whether the host is a known node, down or not.</summary>
-    public bool IsNode(uint address) => _entries.TryGetValue(address, out Entry? entry) && entry.IsNode;
+    public bool IsNode(uint address) => _entries.TryGetValue(address, out Entry? entry) && entry.IsNode && !IsIsolated();
 
     /// <summary>Records a message whose sender may be forged. False where the sender is no known node: it must prove itself
     /// first.</summary>
     public bool Heard(uint address)
     {
-        if (!_entries.TryGetValue(address, out Entry? entry) || !entry.IsNode)
+        if (!_entries.TryGetValue(address, out Entry? entry) || !entry.IsNode || IsIsolated())
             return false;
         if (entry.State == PeerState.Down)
             Spoke(address);
@@ -201,7 +207,7 @@ internal sealed class PeerTable(
     {
         lock (_turn)
         {
-            if (!IsNode(address))
+            if (_entries.GetValueOrDefault(address)?.IsNode != true)
                 return false;
             _entries.TryRemove(address, out _);
             _longestSilent = null;
@@ -225,7 +231,11 @@ internal sealed class PeerTable(
 
     /// <summary>Every host, for people to read.</summary>
     public IReadOnlyList<PeerInfo> Read() =>
-        [.. _entries.OrderBy(e => e.Key).Select(e => new PeerInfo(Ipv4.ToAddress(e.Key), e.Value.State))];
+        [
+            .. from e in _entries
+            orderby e.Key
+            select new PeerInfo(Ipv4.ToAddress(e.Key), e.Value.IsNode && IsIsolated() ? PeerState.Down : e.Value.State),
+        ];
 
     /// <summary>Forgets hosts that were silent for long, and saves the known nodes if they changed. One caller at a
     /// time.</summary>

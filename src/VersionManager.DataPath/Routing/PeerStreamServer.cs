@@ -103,8 +103,11 @@ internal sealed class PeerStreamServer(RouterContext context)
         bool hello = request.Purpose == PeerConnector.Hello;
         IOffload? offload = request.Purpose == IOffload.Purpose ? context.Offload : null;
         StreamStatus? ofProgram = context.HostPrograms.AnswerTo(request);
+        // To a node with a key, a host that answers this without a certificate is unmanaged. A refusal would make it reject
+        // its guests' connections to the programs of this host, which is waiting for its key.
         PeerAnswer answer =
-            !isProved ? StreamStatus.Unauthorized
+            hello && context.Options.Authentication.IsIsolated ? StreamStatus.Accepted
+            : !isProved ? StreamStatus.Unauthorized
             : ofProgram is { } found ? found
             : hello || offload is not null ? StreamStatus.Accepted
             : context.Options.PeerStreams.Check(request);

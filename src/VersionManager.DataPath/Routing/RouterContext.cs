@@ -89,6 +89,8 @@ internal sealed class RouterContext
     /// </summary>
     private bool HeedsHeadersOf(uint peer, long now)
     {
+        if (Options.Authentication.IsOlder(peer))
+            return false;
         if (!Options.Authentication.IsRequiredOf(peer) || Offload is not { } offload || offload.IsDeclinedBy(peer))
             return true;
         offload.Wanted(peer, now);

@@ -28,7 +28,8 @@ internal sealed class TemporaryDaemon(VmNode node, FleetWork work)
         if (found.Contains(Layout.ConfigurationPath) || found.Contains(Layout.StateFolder))
             throw NodeErrorKind.DatabaseUpgradeRefused.At(
                 node.Name,
-                "it has the configuration or state of a daemon that is not installed. Run Install-VmNode or Uninstall-VmNode."
+                "it has the configuration or state of a daemon that is not installed. Run Install-VmNode to use that, or "
+                    + "Uninstall-VmNode -RemoveState to delete it."
             );
         return missing.Count == 0 ? [] : facts.PackageManager!.PackagesOf(missing);
     }
@@ -37,7 +38,7 @@ internal sealed class TemporaryDaemon(VmNode node, FleetWork work)
     public async Task InstallAsync()
     {
         NodeFacts facts = await NodeFacts.ProbeSystemAsync(node.Connection, work.Cancellation).ConfigureAwait(false);
-        // First, and durably: a daemon without this file would be open, and would count as the operator's.
+        // First, and durably: a daemon without this file would open its port, and would count as the operator's.
         string commands = $$"""
             f={{ShellText.Quote(Layout.ConfigurationPath)}}; umask 022; mkdir -p "${f%/*}"
             [ -e "$f" ] || { echo '{ "temporary": true }' >"$f.new"; sync "$f.new"; mv "$f.new" "$f"; sync -f "$f"; }
@@ -50,14 +51,7 @@ internal sealed class TemporaryDaemon(VmNode node, FleetWork work)
             await JoinAsync(FleetKeys.Generate()).ConfigureAwait(false);
     }
 
-    public async Task JoinAsync(FleetKeys keys)
-    {
-        string request = await node.Client.RequestCertificateAsync(work.Cancellation).ConfigureAwait(false);
-        await node
-            .Client.JoinFleetAsync(keys.Sign(request, IPAddress.Parse(node.IPAddress!)), work.Cancellation)
-            .ConfigureAwait(false);
-        await node.RefreshAsync(work.Cancellation).ConfigureAwait(false);
-    }
+    public Task JoinAsync(FleetKeys keys) => keys.JoinAsync(node, work.Cancellation);
 
     /// <summary>Restarts the daemon with its port. It must have the cluster's key.</summary>
     public async Task OpenPortAsync(NodeFacts facts)

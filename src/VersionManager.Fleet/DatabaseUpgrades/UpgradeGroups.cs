@@ -43,6 +43,8 @@ internal static class UpgradeGroups
             throw odd.Refuse(
                 $"either it or {lead.Node.Name} has a daemon of yours. Run Install-VmNode on all hosts, or on none."
             );
+        if (IsPermanent(lead) && FleetSplit.Describe(hosts.Select(host => host.Node)) is { } split)
+            throw lead.Refuse($"the members of its cluster must be peers. {split}");
         return ordered;
     }
 

@@ -24,10 +24,7 @@ internal static class DeploymentKeys
             SshKeygen.Generate(publisher);
             created(publisher);
         }
-        if (!File.Exists(fleet))
-        {
-            FleetKeys.Create(fleet);
+        if (FleetKeys.Ensure(fleet))
             created(fleet);
-        }
     }
 }

@@ -14,6 +14,11 @@ internal static class HandoverGroup
                 .ArrangeAsync([.. plans.DistinctBy(plan => (plan.Node, plan.Name))])
                 .ConfigureAwait(false);
             RequireOneRelease(ordered);
+            NodeReference[] members =
+            [
+                .. from plan in ordered where plan.SharedRelease is not null select new NodeReference(plan.Node),
+            ];
+            await FleetSplit.CheckAsync(members, isCluster: true, work).ConfigureAwait(false);
             return ordered.All(plan => HasUsableFolder(plan, work)) ? ordered : null;
         }
         catch (NodeException error)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 
@@ -23,6 +24,28 @@ internal sealed class FleetKeys
     /// <summary>The fingerprints of the keys, as nodes tell them.</summary>
     public IReadOnlyList<string> Fingerprints => [.. _authorities.Select(FleetFingerprint.Of)];
 
+    /// <summary>Makes the key, and a private folder for it, unless the file exists. Returns whether this call made it.</summary>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    public static bool Ensure(string path)
+    {
+        if (File.Exists(path))
+            return false;
+        string folder = Path.GetDirectoryName(path)!;
+        if (OperatingSystem.IsWindows())
+            Directory.CreateDirectory(folder);
+        else
+            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        // Other processes must see a whole key or none, and all the same one. File.Move can replace a file that appears
+        // meanwhile, so they take turns.
+        using FileStream turn = Lock(path + ".lock");
+        if (File.Exists(path))
+            return false;
+        File.Delete(path + ".new");
+        Create(path + ".new");
+        File.Move(path + ".new", path);
+        return true;
+    }
+
     /// <summary>Makes a new key in a new file, which only its owner can read.</summary>
     /// <exception cref="IOException">The file exists already, or cannot be written.</exception>
     public static VmFleetKey Create(string path)
@@ -31,8 +54,11 @@ internal sealed class FleetKeys
         FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using (StreamWriter file = new(path, options))
-            file.Write(keys._key);
+        using (FileStream file = new(path, options))
+        {
+            file.Write(Encoding.ASCII.GetBytes(keys._key));
+            file.Flush(flushToDisk: true);
+        }
         return new VmFleetKey(path, keys.Fingerprints[0]);
     }
 
@@ -76,6 +102,31 @@ internal sealed class FleetKeys
             RandomNumberGenerator.GetBytes(SerialLength)
         );
         return new JoinFleetRequest(certificate.ExportCertificatePem(), _authorities);
+    }
+
+    /// <summary>Gives a running daemon its certificate, without a restart.</summary>
+    public async Task JoinAsync(VmNode node, CancellationToken cancellation)
+    {
+        string request = await node.Client.RequestCertificateAsync(cancellation).ConfigureAwait(false);
+        await node.Client.JoinFleetAsync(Sign(request, IPAddress.Parse(node.IPAddress!)), cancellation).ConfigureAwait(false);
+        await node.RefreshAsync(cancellation).ConfigureAwait(false);
+    }
+
+    // The file is deleted only after the key exists, so a process that still locks the deleted file finds the key.
+    private static FileStream Lock(string path)
+    {
+        const int Attempts = 200;
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return new(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
+            }
+            catch (IOException) when (attempt < Attempts)
+            {
+                Thread.Sleep(TimeSpan.FromMilliseconds(25));
+            }
+        }
     }
 
     private static string CheckedText(string path)

@@ -11,6 +11,10 @@ internal sealed record InstallRequest
     public string[]? AllowedSigner { get; init; }
     public string[]? AllowedOperator { get; init; }
     public string[]? FleetKey { get; init; }
+
+    /// <summary>The key that is used, and made if necessary, without <see cref="FleetKey"/>.</summary>
+    public required string DefaultFleetKey { get; init; }
+
     public bool? RequireSignedRecords { get; init; }
     public bool? IPv6 { get; init; }
     public string? Address { get; init; }
@@ -28,17 +32,27 @@ internal sealed record InstallRequest
     public int? ThrottleLimit { get; init; }
 
     /// <summary>Installs on all nodes, then throws the first node's error. Further errors become warnings.</summary>
+    /// <param name="nodes">The hosts that get the daemon.</param>
+    /// <param name="members">The nodes whose fleet they join. Those without a key get it too.</param>
+    /// <param name="work">The workflow.</param>
     /// <exception cref="InstallArgumentException">The request is invalid.</exception>
-    public async Task<NodeInstallation[]> InstallAsync(IReadOnlyList<NodeReference> nodes, FleetWork work)
+    public async Task<NodeInstallation[]> InstallAsync(
+        IReadOnlyList<NodeReference> nodes,
+        IReadOnlyList<NodeReference> members,
+        FleetWork work
+    )
     {
         var installer = new FleetInstaller(this, work.Output.WriteVerbose);
         var setups = nodes.ToDictionary(node => node, node => installer.SetupOf(node, AdvertisedAddress));
         work = work with { Throttle = ThrottleLimit ?? work.Throttle };
         await work.RequireAsync(strict => installer.CheckSignersAsync(nodes, strict)).ConfigureAwait(false);
+        await installer.ChooseKeyAsync(nodes, members, work).ConfigureAwait(false);
 
         ConcurrentQueue<NodeInstallation> installed = [];
         ConcurrentDictionary<NodeReference, Exception> failures = [];
         await work.ForEachAsync(nodes, InstallOnAsync, (node, error) => failures.TryAdd(node, error)).ConfigureAwait(false);
+        foreach (string warning in installer.Warnings())
+            work.Output.WriteWarning(warning);
         Exception[] errors = [.. nodes.Where(failures.ContainsKey).Select(node => failures[node])];
         foreach (Exception further in errors.Skip(1))
             work.Output.WriteWarning(further.Message);
@@ -91,7 +105,7 @@ internal sealed record InstallRequest
     private static T? ReadFiles<T>(InstallArgument argument, string[]? paths, Func<IEnumerable<string>, T> read)
         where T : class => paths is null ? null : Read(argument, paths, () => read(paths));
 
-    private static T Read<T>(InstallArgument argument, object? value, Func<T> read)
+    public static T Read<T>(InstallArgument argument, object? value, Func<T> read)
     {
         try
         {

@@ -6,6 +6,31 @@ namespace VersionManager.Fleet.Install;
 /// shared folders.</summary>
 internal static class KeptData
 {
+    /// <summary>How to serve an imported server's data once the daemon's state is gone.</summary>
+    public const string ServeByHand =
+        "To serve it, move it to its original directory, and run that version's server on it, or on its subfolder 'data' if it "
+        + "has one. To use the imported unit, delete its file vmproxy.blocked and any configuration lines with 'VersionManager'. "
+        + "Settings that were changed since the import must be set again.";
+
+    /// <summary>Fails if the kept state has an imported unit that was unblocked by hand: its guest would be a second server on
+    /// the same data.</summary>
+    public static async Task RequireUnusedAsync(RemoteScript script, NodeLayout layout, CancellationToken cancellation)
+    {
+        string commands = $$"""
+            for f in /etc/systemd/system/*.d/zz-vmproxy.conf; do
+                [ -e "$f" ] && [ ! -e "${f%/*}/vmproxy.blocked" ] || continue
+                u=${f%.d/*}; u=${u##*/}
+                ! grep -qsF "\"$u\"" {{ShellText.Quote(layout.StateFolder + "/state/handovers.json")}} || echo "$u"
+            done
+            """;
+        string found = await script.RunAsRootAsync("looking for kept state", commands, cancellation).ConfigureAwait(false);
+        if (found.Split('\n')[0] is [_, ..] unit)
+            throw script.Fault(
+                $"the kept state would start a second server beside {unit}, which was unblocked by hand. Either stop the unit and "
+                    + $"create /etc/systemd/system/{unit}.d/vmproxy.blocked, or delete that state with Uninstall-VmNode -RemoveState"
+            );
+    }
+
     /// <summary>Shell commands that move such data out of the daemon's folder, and print a line for each kept folder.</summary>
     /// <param name="stateFolder">The daemon's folder.</param>
     /// <param name="keepsAll">Whether that folder stays.</param>
@@ -46,8 +71,8 @@ internal static class KeptData
     /// <summary>The warning for a line of that script; null for any other line.</summary>
     /// <param name="line">The line.</param>
     /// <param name="active">The active versions.</param>
-    /// <param name="hasUnit">Whether an imported unit stays blocked.</param>
-    public static string? Describe(string line, IReadOnlyDictionary<string, Version> active, bool hasUnit)
+    /// <param name="advice">How to serve the current data; null unless an imported unit stays blocked.</param>
+    public static string? Describe(string line, IReadOnlyDictionary<string, Version> active, string? advice)
     {
         if (line.Split('\t') is ["shared", var owner, var folder])
             return $"the shared files of {owner} are kept in {folder}.";
@@ -58,11 +83,6 @@ internal static class KeptData
             return kept;
         if ($"{current}" != version)
             return $"{kept} It may be stale, because {current} was active.";
-        return hasUnit
-            ? $"{kept} It is the current data. To serve it, move it to its original directory, and run that version's server on "
-                + "it, or on its subfolder 'data' if it has one. To use the imported unit, delete its file vmproxy.blocked "
-                + "and any configuration lines with 'VersionManager'. Settings that were changed since the import must be "
-                + "set again."
-            : kept;
+        return advice is null ? kept : $"{kept} It is the current data. {advice}";
     }
 }

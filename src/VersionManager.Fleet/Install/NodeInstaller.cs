@@ -1,4 +1,3 @@
-using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Ssh;
@@ -31,6 +30,8 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
                 "it has the temporary daemon of Invoke-DatabaseUpgrade, which is removed at the end. Finish that upgrade first."
             );
         NodePreflight.RequirePlatform(node.Name, facts, setup.Programs);
+        if (facts.DaemonSha256.Length == 0)
+            await KeptData.RequireUnusedAsync(script, layout, cancellation).ConfigureAwait(false);
         facts = await InstallDependenciesAsync(facts, script, report, cancellation).ConfigureAwait(false);
         NodePreflight.RequireTools(node.Name, facts);
         DaemonService service = new(connection, facts, script);
@@ -58,13 +59,15 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         bool serves =
             (facts.DaemonSha256.Length > 0 || facts.UsesPackage)
             && await new DaemonProbe(node, service).ServesAsync(cancellation).ConfigureAwait(false);
+        // First, because the daemon that replaces this one has no peers without the key.
+        bool hasJoined = serves && await JoinBeforeRestartAsync(report, cancellation).ConfigureAwait(false);
         if (same && !force && serves && await HasSettingsAsync(cancellation).ConfigureAwait(false))
         {
             if (!sameConfiguration)
                 await script
                     .CommitAsync("writing the configuration", layout.ConfigurationPath, cancellation)
                     .ConfigureAwait(false);
-            if (!sameSigners || !sameOperators)
+            if (!sameSigners || !sameOperators || hasJoined)
                 action = InstallAction.Configured;
         }
         else
@@ -214,16 +217,29 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         // An old daemon ignores the file, and would go on running unsigned releases.
         if (setup.Signers is not null)
             await node.Client.RequireAsync(Capability.Signatures, "-AllowedSigner", cancellation).ConfigureAwait(false);
-        if (setup.Keys is { } keys && !keys.Fingerprints.SequenceEqual(node.FleetKeys))
-        {
-            report("Joining the fleet");
-            string request = await node.Client.RequestCertificateAsync(cancellation).ConfigureAwait(false);
-            JoinFleetRequest joining = keys.Sign(request, IPAddress.Parse(node.IPAddress!));
-            await node.Client.JoinFleetAsync(joining, cancellation).ConfigureAwait(false);
-            await node.RefreshAsync(cancellation).ConfigureAwait(false);
-            if (action == InstallAction.Unchanged)
-                action = InstallAction.Configured;
-        }
-        return action;
+        bool hasJoined = await JoinAsync(report, cancellation).ConfigureAwait(false);
+        return hasJoined && action == InstallAction.Unchanged ? InstallAction.Configured : action;
+    }
+
+    private async Task<bool> JoinBeforeRestartAsync(Action<string> report, CancellationToken cancellation)
+    {
+        if (setup.Keys is null)
+            return false;
+        await node.RefreshAsync(cancellation).ConfigureAwait(false);
+        return node.FleetKeys.Count == 0
+            && node.Capabilities.Contains(Capability.FleetKey)
+            && await JoinAsync(report, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns whether the node has got a new certificate.</summary>
+    private async Task<bool> JoinAsync(Action<string> report, CancellationToken cancellation)
+    {
+        if (setup.Keys is not { } keys || keys.Fingerprints.SequenceEqual(node.FleetKeys))
+            return false;
+        if (setup.KeepsMembership && node.FleetKeys.Count > 0)
+            return false;
+        report("Joining the fleet");
+        await keys.JoinAsync(node, cancellation).ConfigureAwait(false);
+        return true;
     }
 }

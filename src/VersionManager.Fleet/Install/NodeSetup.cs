@@ -10,6 +10,9 @@ internal sealed record NodeSetup(DaemonSource Programs, AllowedSigners? Signers,
     /// <summary>Whether a database upgrade installs the daemon for itself.</summary>
     public bool IsTemporary { get; init; }
 
+    /// <summary>Whether <see cref="Keys"/> are only for nodes without a certificate.</summary>
+    public bool KeepsMembership { get; init; }
+
     /// <summary>The operators that nodes trust; null to leave them as they are.</summary>
     public AllowedSigners? Operators { get; init; }
 }

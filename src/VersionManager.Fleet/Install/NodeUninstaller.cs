@@ -5,15 +5,20 @@ using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.Install;
 
-/// <summary>Removes the daemon, its guests and all its files from a node.</summary>
+/// <summary>Stops the guests of a node and removes the daemon, with or without the data.</summary>
 internal sealed class NodeUninstaller(VmNode node)
 {
+    private const string HasState = "has-state";
+
     private static readonly TimeSpan GuestDeadline = TimeSpan.FromSeconds(30);
 
     /// <summary>Gets what the operator should know about a removal that succeeded.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
-    /// <summary>Removes everything; does nothing on a node that has nothing to remove.</summary>
+    /// <summary>Gets where the state is kept.</summary>
+    public Action<string> Inform { get; init; } = _ => { };
+
+    /// <summary>Removes the daemon; does nothing on a node that has nothing to remove.</summary>
     /// <param name="keepState">Whether releases, state and the configuration stay.</param>
     /// <param name="report">Gets the description of each step.</param>
     /// <param name="cancellation">Stops between two steps; a new removal completes the rest.</param>
@@ -31,7 +36,7 @@ internal sealed class NodeUninstaller(VmNode node)
         if (facts.DaemonSha256.Length > 0 || facts.UsesPackage)
         {
             report("Stopping the guests");
-            active = await StopGuestsAsync(cancellation).ConfigureAwait(false);
+            active = await StopGuestsAsync(keepState, cancellation).ConfigureAwait(false);
             report("Stopping the daemon");
             await new DaemonService(connection, facts, script).StopAsync(cancellation).ConfigureAwait(false);
             report("Removing rules and links");
@@ -54,7 +59,10 @@ internal sealed class NodeUninstaller(VmNode node)
             rm -f {ShellText.Quote(layout.LogPath)}
             # The package needs its user and group.
             if [ ! -e {PackagedPrograms.UnitPath} ]; then
-                if getent passwd {WellKnown.GatewayUser} >/dev/null; then userdel {WellKnown.GatewayUser} 2>/dev/null || :; fi
+                # Kept files need their owner, whose id must not go to another account.
+                if {(
+                keepState ? "false" : $"getent passwd {WellKnown.GatewayUser}"
+            )} >/dev/null; then userdel {WellKnown.GatewayUser} 2>/dev/null || :; fi
                 if getent group {WellKnown.ControlGroup} >/dev/null; then groupdel {WellKnown.ControlGroup} 2>/dev/null || :; fi
             fi
             # The configuration goes last, because it tells an interrupted database upgrade that the rest is its own.
@@ -64,11 +72,24 @@ internal sealed class NodeUninstaller(VmNode node)
                 sync -f "$d"
                 rmdir "$d" 2>/dev/null || mountpoint -q "$d"
             done
+            [ ! -d {ShellText.Quote(layout.StateFolder + "/state")} ] || echo {HasState}
             """;
         string kept = await script.RunAsRootAsync("removing files", commands, cancellation).ConfigureAwait(false);
+        string restart = facts.IsTemporary ? "Invoke-DatabaseUpgrade" : "Install-VmNode";
+        string? advice = null;
+        if (kept.Contains("/vmproxy.blocked", StringComparison.Ordinal))
+            advice = keepState
+                ? $"{restart} serves it again. To run it without VersionManager, follow that with Export-AppVersion."
+                : KeptData.ServeByHand;
         foreach (string line in kept.Split('\n'))
         {
-            if (KeptData.Describe(line, active, hasUnit: kept.Contains("/vmproxy.blocked", StringComparison.Ordinal)) is { } data)
+            if (line == HasState)
+                Inform(
+                    $"{node.Name}: data, releases and secrets stay in {layout.StateFolder}, and the configuration in "
+                        + $"{layout.ConfigurationFolder}. {restart} starts the applications again. Uninstall-VmNode -RemoveState "
+                        + "deletes both."
+                );
+            else if (KeptData.Describe(line, active, advice) is { } data)
                 Warn($"{node.Name}: {data}");
             else if (line.EndsWith(".d/vmproxy.blocked", StringComparison.Ordinal))
                 Warn(
@@ -83,7 +104,7 @@ internal sealed class NodeUninstaller(VmNode node)
 
     // Applications are asked to end properly. The clean-up ends those that do not end in time, or cannot be asked.
     // Returns each application's active version, if the daemon can tell.
-    private async Task<Dictionary<string, Version>> StopGuestsAsync(CancellationToken cancellation)
+    private async Task<Dictionary<string, Version>> StopGuestsAsync(bool keepState, CancellationToken cancellation)
     {
         Dictionary<string, Version> active = [];
         try
@@ -105,14 +126,20 @@ internal sealed class NodeUninstaller(VmNode node)
                     active[version.Application] = version.Version;
             }
             IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
+            // The clean-up stops an application that serves as a shutdown does, so that the next daemon starts it again.
+            HashSet<string> resumed = [.. guests.Where(guest => keepState && IsActive(guest)).Select(guest => guest.Application)];
+            guests = [.. guests.Where(IsRemoved)];
             // An active version ends its replication if no other is left to follow it.
             foreach (IGrouping<bool, GuestInfo> some in guests.GroupBy(IsActive).OrderBy(group => group.Key))
                 await Task.WhenAll(some.Select(g => RemoveAsync(g, cancellation))).ConfigureAwait(false);
             Stopwatch waited = Stopwatch.StartNew();
             while (
-                waited.Elapsed < GuestDeadline && (await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false)).Count > 0
+                waited.Elapsed < GuestDeadline
+                && (await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false)).Any(IsRemoved)
             )
                 await Task.Delay(100, cancellation).ConfigureAwait(false);
+
+            bool IsRemoved(GuestInfo guest) => !resumed.Contains(guest.Application);
         }
         catch (NodeException error) when (error.Kind == NodeErrorKind.DaemonNotRunning) { }
         return active;

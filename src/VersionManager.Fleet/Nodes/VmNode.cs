@@ -87,8 +87,8 @@ public sealed class VmNode
     /// <summary>The prefix of its keys in etcd; null without a coordinator.</summary>
     public string? CoordinatorPrefix => _info?.Coordinator?.Prefix;
 
-    /// <summary>The fingerprints of the fleet keys whose nodes it accepts, its own fleet's first; empty where it speaks with
-    /// every host, and while its daemon is not known.</summary>
+    /// <summary>The fingerprints of the fleet keys whose nodes it accepts, its own fleet's first; empty without a key, and
+    /// while its daemon is not known.</summary>
     public IReadOnlyList<string> FleetKeys => ListOf(_info?.FleetKeys);
 
     /// <summary>The addresses of nodes that it accepts though they have not joined the fleet yet; empty where there is none, and

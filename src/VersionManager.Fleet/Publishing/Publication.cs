@@ -39,9 +39,18 @@ internal sealed class Publication(ReleaseFolder folder, FleetWork work)
     }
 
     /// <summary>Checks the daemons. An unreachable node passes, and fails when the release is sent.</summary>
-    /// <returns>The nodes that must not get the release: all of them if any daemon is too old.</returns>
+    /// <returns>The nodes that must not get the release: all of them if any daemon is too old, or a cluster is split.</returns>
     public async Task<IReadOnlyList<NodeReference>> CheckDaemonsAsync(IReadOnlyList<NodeReference> nodes)
     {
+        try
+        {
+            await FleetSplit.CheckAsync(nodes, _release.Clustered, work).ConfigureAwait(false);
+        }
+        catch (NodeException error)
+        {
+            work.Fail(error, error.Node);
+            return nodes;
+        }
         if (_release.NeededCapability() is not var (capability, feature))
             return [];
         SurveyResult<NodeInfo> result = await work.AskAsync(nodes, RequireSupportAsync).ConfigureAwait(false);

@@ -116,7 +116,7 @@ Describe 'The Debian package on a node' -Tag Integration {
     }
 
     It 'stays installed after Uninstall-VmNode, and keeps data and configuration when it is purged' {
-        $node | Uninstall-VmNode -KeepState -Force -WarningVariable warnings -WarningAction SilentlyContinue
+        $node | Uninstall-VmNode -Force -WarningVariable warnings -WarningAction SilentlyContinue
         "$warnings" | Should -BeLike '*vmproxy is still installed*'
         Invoke-Host $booted 'dpkg --verify vmproxy; ! systemctl is-enabled vmproxy' | Should -Be disabled
 

@@ -70,6 +70,15 @@ Describe "The Debian package's maintainer scripts" -Tag Integration {
         ) | Should -Be '/opt/vmproxy/vmproxy'
     }
 
+    It 'refuse an upgrade that would cost a node without a fleet key its peers' {
+        $state = '/var/lib/vmproxy/state'
+        Invoke-Sandbox @(
+            'fake_node /usr/bin/vmproxy', "mkdir -p $state", 'maintain preinst upgrade', 'echo with peers'
+            "cp tests/StoredFiles/ccea9d24/state/peers.json $state", 'maintain preinst upgrade', 'echo with a key'
+            "cp tests/StoredFiles/ccea9d24/state/fleet.json $state", 'maintain preinst upgrade'
+        ) | Should -Be 'with peers', 'preinst failed', 'with a key'
+    }
+
     It 'restart the daemon in an upgrade only if the new one can take over' {
         Invoke-Sandbox @(
             'fake_node /usr/bin/vmproxy', 'mkdir /run/vmproxy/guests/1', 'maintain prerm upgrade', 'maintain postrm upgrade'

@@ -3,13 +3,17 @@
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
+    $sharedKey, $env:VM_FLEET_KEY = $env:VM_FLEET_KEY, "$env:VM_FLEET_KEY.new-user/vm-fleet.pem"
     $bare = Start-FakeNode -Bare
     $node = Start-FakeNode
     $daemon = New-FakeDaemonFile (Join-Path $TestDrive 'vmproxy')
     $installed = Join-Path $bare.root 'usr/local/bin/vmproxy'
 }
 
-AfterAll { Stop-FakeNode $bare, $node }
+AfterAll {
+    $env:VM_FLEET_KEY = $sharedKey
+    Stop-FakeNode $bare, $node
+}
 
 Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
     It 'says what it would do' {
@@ -20,6 +24,7 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
         $result.Output | Should -BeNullOrEmpty
         $result.Lines | Where-Object { $_ -like "*Install the daemon*$($bare.name)*" } | Should -Not -BeNullOrEmpty
         $installed | Should -Not -Exist
+        $env:VM_FLEET_KEY | Should -Not -Exist
     }
 
     It 'says that the <What> file is not there' -ForEach @(
@@ -34,7 +39,9 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
     }
 
     It 'installs, changes nothing when repeated, replaces another daemon, and uninstalls completely' {
-        $first = Install-VmNode -Node $bare.name -DaemonPath $daemon
+        $first = Install-VmNode -Node $bare.name -DaemonPath $daemon -InformationVariable said
+        "$said" | Should -BeLike "*Created the fleet key $env:VM_FLEET_KEY*Back it up*"
+        (Get-VmNode $bare.name).FleetKeys | Should -HaveCount 1
         $first.Node, $first.Action, $first.IPAddress | Should -Be $bare.name, 'Installed', '192.0.2.7'
         $first.Sha256 | Should -Be (Get-FileHash $daemon).Hash
         $installed | Should -Exist
@@ -44,22 +51,42 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
         $other = New-FakeDaemonFile (Join-Path $TestDrive 'other') -Comment other
         (Install-VmNode -Node $bare.name -DaemonPath $other).Action | Should -Be Upgraded
 
-        Uninstall-VmNode -Node $bare.name -Confirm:$false
+        $secret = New-Item "$($bare.root)/var/lib/vmproxy/state/settings.json" -Force
+        $said = Uninstall-VmNode -Node $bare.name -Confirm:$false 6>&1
         $installed | Should -Not -Exist
+        $secret.FullName | Should -Exist
+        "$said" | Should -BeLike "*stay in /var/lib/vmproxy*-RemoveState*"
+
+        { Uninstall-VmNode -Node $bare.name -KeepState -RemoveState -Force } | Should -Throw -ErrorId 'ParameterConflict,*'
+        Uninstall-VmNode -Node $bare.name -RemoveState -Confirm:$false
         Join-Path $bare.root 'var/lib/vmproxy' | Should -Not -Exist
     }
 
     It 'takes a daemon for running that reports a full disk' {
         Set-FakeAnswer $node 'GET /v1/health' (New-FakeProblem DiskFull 'The state cannot be saved.' -Status 503)
 
-        (Install-VmNode $node.name -DaemonPath $daemon).Action | Should -Be Unchanged
+        (Install-VmNode $node.name -DaemonPath $daemon -InformationVariable said).Action | Should -Be Configured
+        $said | Should -BeNullOrEmpty
+        (Get-VmNode $node.name).FleetKeys | Should -HaveCount 1
+    }
+
+    It 'without the key of a fleet, updates its nodes but adds none' {
+        $own, $env:VM_FLEET_KEY = $env:VM_FLEET_KEY, "$TestDrive/colleague/vm-fleet.pem"
+        try {
+            (Install-VmNode $node.name -DaemonPath $daemon).Action | Should -Be Unchanged
+            $fault = Assert-OneError HarmNotAccepted Install-VmNode -PassThru { Install-VmNode $bare.name -DaemonPath $daemon }
+
+            "$fault" | Should -BeLike "*$($node.name) ($((Get-VmNode $node.name).FleetKeys))*Copy the key*FleetKeyMissing*"
+            $installed, $env:VM_FLEET_KEY | Should -Not -Exist
+        }
+        finally { $env:VM_FLEET_KEY = $own }
     }
 
     It 'says that two hosts have one address' {
         $twin = Start-FakeNode
         $described = @{
             id = 'beef'; hostName = 'twin'; address = '192.0.2.7'; uplink = 'eth0'; daemonVersion = '0.1.0'
-            started = '2026-01-02T03:04:05Z'; residentBytes = 1; isolations = @()
+            started = '2026-01-02T03:04:05Z'; residentBytes = 1; isolations = @(); requiresSignature = $false
         }
         Set-FakeAnswer $twin 'GET /v1/node' (ConvertTo-Json $described)
         $null = Get-VmNode $node.name
@@ -102,6 +129,7 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
     It 'fails if the installed daemon would ignore the trusted publishers or the fleet key' {
         & ssh-keygen -q -t ed25519 -N '' -f "$TestDrive/ignored"
         $key = New-VmFleetKey "$TestDrive/ignored.pem"
+        Reset-FakeNode $node
         Set-FakeAnswer $node 'GET /v1/node' '{"id":"f00d","address":"192.0.2.7","daemonVersion":"0.1.0"}'
         try {
             foreach ($with in @{ AllowedSigner = "$TestDrive/ignored.pub" }, @{ FleetKey = $key.Path }) {
@@ -125,9 +153,10 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
         $key = New-VmFleetKey "$TestDrive/fleet.pem"
         $key.Fingerprint | Should -Match '^[0-9a-f]{16}$'
         if (-not $IsWindows) { [IO.File]::GetUnixFileMode($key.Path) | Should -Be 'UserWrite, UserRead' }
-        $old = New-VmFleetKey "$TestDrive/old.pem"
+        $null = Install-VmNode $node.name -DaemonPath $daemon
+        Assert-OneError HarmNotAccepted Install-VmNode { Install-VmNode $node.name -DaemonPath $daemon -FleetKey $key.Path }
 
-        (Install-VmNode $node.name -DaemonPath $daemon -FleetKey $key.Path, $old.Path).Action | Should -Be Configured
+        (Install-VmNode $node.name -DaemonPath $daemon -FleetKey $key.Path, $env:VM_FLEET_KEY).Action | Should -Be Configured
 
         $sent = Get-FakeRequest $node -Like 'PUT /v1/fleet' | Select-Object -Last 1 -ExpandProperty body | ConvertFrom-Json
         $sent.authorities.Count | Should -Be 2
@@ -157,6 +186,7 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
 
 Describe 'Test-VmNode' -Tag Unit {
     It 'checks tools and the daemon' {
+        Reset-FakeNode $node
         $checks = Test-VmNode -Node $node.name
 
         $system = 'Kernel', 'Architecture', 'glibc', 'Root', 'Addresses', 'Supervisor'

@@ -125,7 +125,7 @@ $day = {
             Wait-Until { (Get-AppTraffic db @on).Cutover.State -ne 'Running' } -TimeoutSeconds 120 -Because 'it is cleaned up'
             $null = Invoke-Job $managed 'reset_keys before_uninstall'
 
-            Uninstall-VmNode -Force @on -WarningVariable warnings
+            Uninstall-VmNode -Force -RemoveState @on -WarningVariable warnings
 
             $current = @($warnings -like '*It is the current data*')[0] -replace '.* is kept in (\S+)\. .*', '$1'
             Invoke-Job $managed "serve $current" | Should -BeExactly before_uninstall

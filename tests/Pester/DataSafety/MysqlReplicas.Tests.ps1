@@ -66,7 +66,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
         }
 
         AfterAll {
-            $null = Uninstall-VmNode -Node $demo.VmNodes -Force -WarningAction Ignore 6>$null
+            $null = Uninstall-VmNode -Node $demo.VmNodes -RemoveState -Force -WarningAction Ignore 6>$null
             $null = Invoke-Host $demo.Hosts 'systemctl disable --quiet --now mariadb; rm -rf /var/lib/disk /var/*/mysql.1.0'
         }
 
@@ -253,7 +253,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
 
         It 'serves after a reboot without the daemon, and keeps the stale unit blocked' {
             Suspend-Workload -Demo $demo -Disconnect
-            $null = Uninstall-VmNode -Node $demo.VmNodes -Force 6>$null
+            $null = Uninstall-VmNode -Node $demo.VmNodes -RemoveState -Force 6>$null
             'n1', 'n2' | ForEach-Object { Restart-TestbedNode -Testbed $demo.Testbed -Node $_ }
             Wait-Server $demo.Hosts
 

@@ -279,7 +279,7 @@ require('http').createServer((request, response) => {
     }
 
     It 'keeps the shared files when the daemon is removed' {
-        $result = Invoke-InSession { Uninstall-VmNode -Node $args[0] -Confirm:$false } -ArgumentList $n1
+        $result = Invoke-InSession { Uninstall-VmNode -Node $args[0] -RemoveState -Confirm:$false } -ArgumentList $n1
 
         $kept = [regex]::Matches("$($result.Warnings)", 'files of blog are kept in (\S+)\.').ForEach{ $_.Groups[1].Value }
         "$(Invoke-VmTestbedCommand $machines[0] "ls -R $kept")" | Should -BeLike '*icon*photo*video*'

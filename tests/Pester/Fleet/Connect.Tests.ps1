@@ -18,7 +18,7 @@ Describe 'Connect-VmNode on a network' -Tag Integration {
 Describe 'Install-VmNode on a host without a tool' -Tag Integration {
     BeforeAll {
         $node = $fleet.Nodes[2]
-        Uninstall-VmNode -Node $node -Confirm:$false
+        Uninstall-VmNode -Node $node -RemoveState -Confirm:$false
         # An overlay over the tool's folder, in which the tool is deleted.
         $null = Invoke-TestNode 2 ('mkdir -p /tmp/layer/upper /tmp/layer/work && mount -t overlay ' +
             '-o lowerdir=/usr/sbin,upperdir=/tmp/layer/upper,workdir=/tmp/layer/work overlay /usr/sbin && rm /usr/sbin/runc')

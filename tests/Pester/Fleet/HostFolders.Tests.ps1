@@ -115,7 +115,7 @@ Describe 'A version with host folders' -Tag Integration {
     }
 
     It 'keeps the operator''s folder when the daemon is uninstalled, and says so' {
-        Uninstall-VmNode $node -Force -WarningVariable warnings -WarningAction SilentlyContinue
+        Uninstall-VmNode $node -RemoveState -Force -WarningVariable warnings -WarningAction SilentlyContinue
 
         "$warnings" | Should -BeLike '*kv 1.0 is kept in /var/lib/own/data*'
         Invoke-Host $machine 'ls -A /var/lib/own/data' | Should -Be dump.rdb

@@ -48,7 +48,7 @@ Describe 'Nodes with special characters in their layout' -Tag Long {
         $parent = Join-Path $hosts[0].Folder 'var/lib/vmproxy'
         $null = New-Item "$parent/a/keep" -Force
 
-        $nodes | Uninstall-VmNode -Confirm:$false
+        $nodes | Uninstall-VmNode -RemoveState -Confirm:$false
 
         [IO.Directory]::GetDirectories($parent) | Should -Be "$parent/a"
         "$parent/a/keep" | Should -Exist

@@ -35,6 +35,7 @@ function Start-TestGuide {
     $start = [Diagnostics.ProcessStartInfo]::new((Join-Path $PSHOME pwsh), $arguments)
     $start.WorkingDirectory = (New-Item -ItemType Directory "$Folder/work").FullName
     $start.Environment['HOME'] = "$Folder/home"
+    $null = $start.Environment.Remove('VM_FLEET_KEY')
     $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
     [pscustomobject]@{ Process = [Diagnostics.Process]::Start($start); Blocks = $blocks.Count }
 }

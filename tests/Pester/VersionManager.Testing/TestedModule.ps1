@@ -14,10 +14,12 @@ function Import-TestedModule {
         throw "VersionManager is loaded already, from '$($loaded.Path)'. Run the tests in a new pwsh."
     }
     $script:TestedModulePath = $Path
-    # The names kept for completion are the tests', not the user's.
+    # The names kept for completion and the fleet key are the tests', not the user's.
     if (-not $script:dataFolder) {
         $script:dataFolder = [IO.Directory]::CreateTempSubdirectory('vm-data-').FullName
         $env:XDG_DATA_HOME = $script:dataFolder
+        # A process that plays another operator needs its own HOME, and must not inherit this.
+        $env:VM_FLEET_KEY = Join-Path $script:dataFolder 'vm-fleet.pem'
     }
     if (-not $loaded) { Import-Module $Path -Global }
 }

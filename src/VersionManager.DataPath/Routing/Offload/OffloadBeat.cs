@@ -21,6 +21,8 @@ internal static class OffloadBeat
     /// <summary>Announces what a peer's heartbeat says.</summary>
     public static void Heard(RouterContext context, uint peer, OffloadMessage message)
     {
+        if (context.Options.Authentication.IsOlder(peer))
+            return;
         RouteTable table = context.Table;
         IReadOnlyDictionary<string, Version> maximal = message.Maximal ?? ImmutableDictionary<string, Version>.Empty;
         IReadOnlyDictionary<string, ulong> marks = message.Marks ?? ImmutableDictionary<string, ulong>.Empty;

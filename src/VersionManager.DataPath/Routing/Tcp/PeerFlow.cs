@@ -315,7 +315,7 @@ internal sealed unsafe class PeerFlow : TcpFlow
     {
         PeerRequest request = PeerStreamServer.RequestOf(Ipv4.ToAddress(_opening.Peer), header);
         bool isTrusted =
-            !Context.Options.Authentication.IsRequiredOf(_opening.Peer)
+            !Context.Options.Authentication.IsRequiredOf(_opening.Peer, request.Purpose)
             && (header.AdvertisedAddress == 0 || header.AdvertisedAddress == _opening.Peer);
         if (isTrusted)
             Context.Peers.Spoke(_opening.Peer);

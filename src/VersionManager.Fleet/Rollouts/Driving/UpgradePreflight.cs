@@ -92,6 +92,7 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         var checks = new FleetChecks(release.Manifest, fleet, options);
         var shadows = new ShadowChecks(release.Manifest, fleet, options);
         Require([.. checks.Problems(), .. shadows.Problems(), .. new OptionChecks(release.Manifest, fleet, options).Problems()]);
+        await FleetSplit.CheckAsync(nodes, release.Manifest.Clustered, work).ConfigureAwait(false);
         var migrations = new MigrationSurvey(release, work);
         fleet = await migrations.ExtendAsync(fleet, Hosts).ConfigureAwait(false);
         Require(migrations.Problems);

@@ -27,7 +27,7 @@ BeforeAll {
 }
 
 AfterAll {
-    $null = Uninstall-VmNode $nodes -Force -Confirm:$false -ErrorAction Stop 3>$null 6>$null
+    $null = Uninstall-VmNode $nodes -RemoveState -Force -Confirm:$false -ErrorAction Stop 3>$null 6>$null
     $nodes | Disconnect-VmNode
 }
 

@@ -93,7 +93,7 @@ Context 'as a single member for local clients' {
     It "is exported with its options and without root's password, and outlasts VersionManager" {
         $null = Export-AppVersion @on @quiet
         Assert-Access $story.Access
-        $null = Uninstall-VmNode -Node $machine.Name @quiet
+        $null = Uninstall-VmNode -Node $machine.Name -RemoveState @quiet
         $null = Invoke-Host $machine 'systemctl restart kv-9.0'
 
         Assert-Member

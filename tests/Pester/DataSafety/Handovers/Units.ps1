@@ -149,7 +149,7 @@ Describe 'A web server without a recipe' {
 
     It 'has failed no upload, and has all of them after an uninstall and a reboot' {
         $null = Invoke-Host $machine 'touch /tmp/done; while systemctl is-active -q client; do sleep 0.1; done'
-        $null = Uninstall-VmNode @on -Force 3>$null 6>$null
+        $null = Uninstall-VmNode @on -RemoveState -Force 3>$null 6>$null
         Restart-TestbedNode -Testbed $testbed -Node n1
 
         $uploads = Invoke-Host $machine 'cat /var/lib/uploads'

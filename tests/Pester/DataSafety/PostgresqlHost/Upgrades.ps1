@@ -296,7 +296,7 @@ It 'is upgraded by a logical copy' {
 It 'is exported from the later version, and serves without the daemon' {
     $null = Invoke-UnderClients {
         Export-AppVersion shop -Force @on
-        Uninstall-VmNode -Force @on
+        Uninstall-VmNode -Force -RemoveState @on
     }
 
     Invoke-Sql $shop 'SHOW data_directory' | Should -BeLike '/var/lib/postgresql/*/shop/data'

@@ -47,10 +47,29 @@ Context "with a later version on the daemon's own file system" {
         Switch-Server mounted 2.0
     }
 
-    It 'keeps the current data through an uninstall, which says where' {
+    It 'serves its current data again after an uninstall and an install' {
+        $null = Send-Local $server 'SET key kept'
+
+        Uninstall-VmNode @On -WarningVariable warnings 6>$null
+
+        "$warnings" | Should -BeLike '*mounted 2.0 is kept in*It is the current data. Install-VmNode serves it again*'
+        Invoke-Host $Machine "systemctl start $($server.Unit); ss -Hltn sport = :$($server.Port)" | Should -BeNullOrEmpty
+        $marker = "/etc/systemd/system/$($server.Unit -replace '\.service$').service.d/vmproxy.blocked"
+        $install = @{ Node = $On.Node; DaemonPath = Get-BuiltFile 'vmproxy/vmproxy'; ErrorAction = 'Stop' }
+        $null = Invoke-Host $Machine "mv $marker $marker.off"
+        { Install-VmNode @install } | Should -Throw '*would start a second server*'
+        $null = Invoke-Host $Machine "mv $marker.off $marker"
+
+        $null = Install-VmNode @install
+
+        $read = "redis-cli -p $($server.Port) GET key 2>&1 || :"
+        Wait-Until { Invoke-Host $Machine $read } -Is { $_ -eq 'kept' } -TimeoutSeconds 120 -Because 'the server starts again'
+    }
+
+    It 'keeps the current data through -RemoveState, which says where' {
         $null = Send-Local $server 'SET key last'
 
-        Uninstall-VmNode @On -WarningVariable warnings
+        Uninstall-VmNode @On -RemoveState -WarningVariable warnings
 
         $current = @($warnings -like '*mounted 2.0*It is the current data*') -replace '.* is kept in (\S+)\. .*', '$1'
         Invoke-Host $Machine "grep -ac last $current/dump.rdb" | Should -Be 1
