@@ -9,7 +9,7 @@ namespace VersionManager.Fuzzing;
 
 #pragma warning disable CA1416 // These use nothing of Linux.
 
-/// <summary>The parsers of the etcd recipe: settings, help, flags, YAML, members, the database's header and metrics.</summary>
+/// <summary>The parsers of the etcd recipe: settings, help, flags, YAML, members, the member's files and metrics.</summary>
 internal static class EtcdParsers
 {
     public static void Read(byte[] input)
@@ -27,6 +27,11 @@ internal static class EtcdParsers
         if (!MemberOptions.Parse(string.Join('\n', options).Split('\n')).Lines.SequenceEqual(options))
             throw new InvalidOperationException("Options are not read as they were written.");
         _ = (Endpoint.OfUrl(text), StartRecord.Parse(text), Attempt.Succeeds(() => ConfigFile.Parse(text, "etcd.yml")));
+        Dictionary<string, bool> names = [];
+        V2Files.ReadSnapshot(input, names);
+        V2Files.ReadLog(input, names);
+        if (names.Keys.Any(name => name.LastIndexOf('/') != 0 || name.Any(c => c is '?' or '#' or <= ' ' or > '~')))
+            throw new InvalidOperationException("The name of a v2 key is not one segment of a URL.");
         try
         {
             var metrics = new Metrics(text);

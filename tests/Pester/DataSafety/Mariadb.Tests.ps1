@@ -101,7 +101,8 @@ systemctl daemon-reload; systemctl restart mariadb
 mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_socket OR pam, roaming IDENTIFIED VIA unix_socket"
 '@
         try {
-            Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/own" -WhatIf @on -WarningVariable said 6>$null
+            Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/own" -WhatIf @on -WarningVariable said `
+                -Accept Access 6>$null
             $script:planned = [string[]]$said
         }
         finally {

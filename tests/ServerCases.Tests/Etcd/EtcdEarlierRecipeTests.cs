@@ -12,6 +12,7 @@ public sealed class EtcdEarlierRecipeTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        _application.Settings["ACCEPT_FINDINGS"] = "UnrecordedSettings";
         Tool.Run("tar", "-xf", Checkout.PathOf("tests/StoredFiles/5edadbf-recipes/etcd.tar.xz"), "-C", _folder, "release");
         var stored = Release.FromManifest("1.0", $"{_folder}/release/recipe", $"{_folder}/release/release.json");
         await _application.StartAsync(

@@ -45,6 +45,8 @@ public sealed class EtcdWithoutRecipeTests : IAsyncLifetime
     public async Task Switch_ToAReleaseThatStatesItsPeerPort_MovesTheDataOneWayOnly()
     {
         await _application.StartAsync(Etcdctl.Release("2.0").WithVariable("ETCD_LISTEN_PEER_URLS", "http://0.0.0.0:2380"));
+        Assert.Matches("-Accept NoRollback", await _application.RefusalAsync("2.0"));
+        _application.Settings["ACCEPT_FINDINGS"] = "NoRollback,UnrecordedSettings";
 
         Cutover cutover = await _application.SwitchAsync("2.0");
 

@@ -6,14 +6,14 @@ public sealed class MariadbWayBackStory : MysqlStory
     private const string Read = "SELECT * FROM definers.user2, definers.role2, app.sessions; SELECT COUNT(*) FROM app.large";
     private const string Build = "/var/lib/mysql/.vmproxy/build";
 
-    // In the private server of a logical copy, only a failure can show that the function has run.
+    // In the private server of a copy, only a failure can show that the function has run.
     private const string InvokerViews = """
         CREATE USER app; GRANT ALL ON app.* TO app;
         DELIMITER //
         CREATE DEFINER = app FUNCTION app.g() RETURNS int DETERMINISTIC SQL SECURITY INVOKER BEGIN
             IF CURRENT_USER() LIKE 'vmproxy@%' THEN
                 SET GLOBAL max_connections = 77;
-                IF @@skip_networking AND VERSION() LIKE '10.%' THEN KILL CONNECTION_ID(); END IF;
+                IF @@skip_networking THEN KILL CONNECTION_ID(); END IF;
             END IF;
             RETURN 1;
         END//
@@ -38,6 +38,9 @@ public sealed class MariadbWayBackStory : MysqlStory
         await FollowToVerdictAsync();
         Record("ran on the source", await Old.SqlAsync("SELECT @@max_connections = 77"));
         Record("ran on the target", await New.SqlAsync("SELECT @@max_connections = 77"));
+        Record("rebuild without consent", ErrorOf(await Application.FollowAsync(rebuilds: true)));
+        Record("ran in the rebuild", await New.SqlAsync("SELECT @@max_connections = 77"));
+        Application.Settings["ACCEPT_FINDINGS"] = "CodeRunsAsSuperuser:app";
         await FollowBehindAsync();
         await EndReplicationAsync();
         await KillRebuildAsync();

@@ -12,11 +12,17 @@ public sealed class MariadbWayBackTests(MariadbWayBackStory story) : IClassFixtu
     public void Check_ViewsThatARollbackCannotCopy_Warns(string warning) => Assert.Matches(warning, story["warnings"]);
 
     [Fact]
-    public void Check_InvokerFunctionInAView_Warns() => Assert.Matches(@": app\.g\. .*CodeRunsAsSuperuser", story["warnings"]);
+    public void PhysicalCopy_InvokerFunctionInAView_OnlyWarnsOfTheRollback() =>
+        Assert.Matches(@": app\.g\. .*RollbackRunsCode", story["warnings"]);
+
+    [Fact]
+    public void LogicalCopy_InvokerFunctionInAView_NeedsConsentForItsAuthor() =>
+        Assert.Matches(@": app\.g\. .*-Accept CodeRunsAsSuperuser:app\.", story["rebuild without consent"]);
 
     [Theory]
     [InlineData("ran on the source")]
     [InlineData("ran on the target")]
+    [InlineData("ran in the rebuild")]
     public void Upgrade_InvokerFunctionInAView_DoesNotRunInALiveServer(string server) => Assert.Equal("0", story[server]);
 
     [Fact]

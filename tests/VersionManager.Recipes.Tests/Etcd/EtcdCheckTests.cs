@@ -71,6 +71,7 @@ public sealed class EtcdCheckTests
             ("NoWayBack", Server, From(Old with { HasOtherUser = true })),
             ("NoWayBack", Server, From(Old with { HasSupervisor = false })),
             ("BugInTarget", Server, Started("3.5.2 2379/2380 0 ")),
+            ("BugReturns", Server with { Etcd = "3.5.16" }, Forward),
             ("BugInSource", Server with { Etcd = "3.5.2" }, Forward),
             ("", Server with { Etcd = "3.5.2" }, Back),
         ];
@@ -109,8 +110,12 @@ public sealed class EtcdCheckTests
             ("MemberWithoutNode", (two with { Excluded = [] }).Decide()),
             ("NoMajority", (two with { Members = ["a", "c"], Nodes = ["a"] }).Decide()),
             ("ActiveAlarm", new ContentFacts("NOSPACE").Decide()),
-            ("V2Keys", new ContentFacts(null, "/legacy").Decide()),
-            ("V2Unreadable", new ContentFacts(null, V2Error: "status 401").Decide()),
+            ("", new V2Facts(IsServed: true).Decide()),
+            ("V2Keys", new V2Facts(IsServed: true, "/legacy").Decide()),
+            ("V2KeysNotServed", new V2Facts(IsServed: false, "/legacy").Decide()),
+            ("V2Unreadable", new V2Facts(IsServed: true, Error: "status 401").Decide()),
+            ("V2Authentication", new V2Facts(IsServed: true, HasAuthentication: true).Decide()),
+            ("V2HiddenKeysUnknown", new V2Facts(IsServed: true, LacksFiles: true).Decide()),
         ];
         Assert.All(cases, row => Assert.Equal(row.Ids, row.Findings.Ids()));
     }

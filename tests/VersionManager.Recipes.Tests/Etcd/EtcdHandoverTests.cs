@@ -72,6 +72,8 @@ public sealed class EtcdHandoverTests
         string warning = Assert.Single(facts.Decide("kv").Findings.Texts(Severity.Warning));
 
         Assert.Matches("ETCD_HEARTBEAT_INTERVAL.*OptionWithoutFlag", warning);
+        facts = facts with { Member = With("TLS_NEW=1") with { Config = "etcd.yml" } };
+        Assert.Contains("ProtectionWithoutFlag", facts.Decide("kv").Findings.Ids());
     }
 
     [Fact]
@@ -131,6 +133,8 @@ public sealed class EtcdHandoverTests
         Assert.Equal("", facts.DecideReturn().Findings.Ids());
         Finding changed = (facts with { Member = With("CORS=a") }).DecideReturn().Findings[^1];
         Assert.EndsWith("ETCD_CORS ETCD_HEARTBEAT_INTERVAL ETCD_NAME. [SettingsRevert]", $"{changed}");
+        Assert.Contains("ProtectionReverts", (facts with { Member = With("CLIENT_CERT_AUTH=true") }).DecideReturn().Findings.Ids());
+        Assert.Equal("SettingsRevert", (facts with { Member = With("AUTH_TOKEN=simple") }).DecideReturn().Findings.Ids());
     }
 
     [Theory]

@@ -204,7 +204,8 @@ public sealed class MariaDbHandoverTests
     public void Export_NoticesOtherOptionFiles()
     {
         Assert.Equal("HostDataDiffers", (Unchanged with { Data = "/srv/mysql" }).Check().Ids());
-        Assert.Equal("HostOptionsReturn", (Unchanged with { OfGuest = Words(Debian13) }).Check().Ids());
+        Assert.Equal("HostOptionsReturn", (Unchanged with { OfHost = [.. Unchanged.OfHost, "--wait-timeout=9"] }).Check().Ids());
+        Assert.Equal("HostOptionsChangeResults", (Unchanged with { OfGuest = Words(Debian13) }).Check().Ids());
         Assert.Contains("Install its package", OriginFacts.HostLacksServer.Of("/usr/sbin/mariadbd").Message);
     }
 

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
@@ -45,9 +46,18 @@ public sealed class MysqlCatalogTests
         Assert.Equal(expected, new Ledger { CatalogChangingSince = start }.IsCatalogOverdue(start.AddSeconds(seconds)));
     }
 
-    [Fact]
-    public void Check_InvokerFunctionInAView_Warns() =>
-        Assert.Equal("CodeRunsAsSuperuser", Assert.Single(InvokerViews.Check(["app.g"])).Id);
+    [Theory]
+    [InlineData("root@localhost", "root@localhost", "", "")]
+    [InlineData("app@%", "root@localhost", "", "CodeRunsAsSuperuser:app")]
+    [InlineData("root@localhost", "role@", "", "CodeRunsAsSuperuser:role")]
+    [InlineData("app@%", "web@%", "CodeRunsAsSuperuser:app", "CodeRunsAsSuperuser:web")]
+    [InlineData("app@%", "app@%", "CodeRunsAsSuperuser:app", "")]
+    public void Dump_InvokerFunctionInAView_NeedsConsentForEachAuthor(string function, string view, string given, string missing)
+    {
+        Finding[] findings = InvokerViews.Check([["app.g", function, view]], ["root@localhost"]);
+
+        Assert.Equal(missing, string.Join(' ', Consent.Parse(given).Judge(findings).SelectMany(finding => finding.AcceptWith)));
+    }
 
     [Fact]
     public void Differences_OnlyPrintedText_HasWordings()

@@ -116,6 +116,9 @@ public sealed class MysqlCheckTests
         Assert.Equal("", new CopyFacts("2.0", null, copy).Check().Ids());
         Assert.Equal("RollbackCannotCopy", new CopyFacts("2.0", limits, null).Check().Ids());
         Assert.Equal("RollbackCannotCopy", new CopyFacts("2.0", limits, copy).Check().Ids());
+        var withCode = new CopyFacts("2.0", null, copy) { OfDump = [InvokerViews.CodeRunsAsSuperuser.Of("app.g")] };
+        Assert.Equal("RollbackRunsCode", withCode.Check().Ids());
+        Assert.Equal("CopyIsLogical CodeRunsAsSuperuser", (withCode with { Copy = copy with { Obstacle = "x" } }).Check().Ids());
         Assert.Equal("CopyIsLogical", new CopyFacts("2.0", new([], [], [], []), copy with { Obstacle = "x" }).Check().Ids());
         Assert.Equal("LogicalCopyImpossible", new CopyFacts("2.0", limits, copy with { Obstacle = "x" }).Check().Ids());
         Assert.Equal("", new CopyFacts("1.0", null, copy with { Obstacle = "x" }, IsForward: false).Check().Ids());

@@ -20,6 +20,12 @@ public sealed class MysqlExportTests
     public void Host_NeedsSystemdAndTheProgram(bool hasSystemd, string? bin, string? program, string ids) =>
         Assert.Equal(ids, NewService.CheckHost(hasSystemd, bin, program, "/run/s").Ids());
 
+    [Theory]
+    [InlineData("Asia/Tokyo", true)]
+    [InlineData("UTC LD_PRELOAD=/x", false)]
+    public void Unit_GetsTheGuestsZone_AndNoOtherText(string zone, bool isKept) =>
+        Assert.Equal(isKept, (Service with { Zone = zone }).DescribeUnit("db").Contains($"Environment=TZ={zone}"));
+
     [Fact]
     public void Check_ComparesTheHostWithTheGuest()
     {
@@ -29,6 +35,7 @@ public sealed class MysqlExportTests
         Assert.Equal("Occupied", Service.Check(facts with { IsNameTaken = true }).Ids());
         Assert.Equal("HostVersionDiffers", Service.Check(facts with { HostBanner = "mysqld  Ver 8.4.20 for Linux" }).Ids());
         Assert.Equal("TimeZoneChanges", Service.Check(facts with { HostTimeZone = "CET" }).Ids());
+        Assert.Equal("", Service.Check(facts with { TimeZone = "CEST", HostTimeZone = "CET CET CEST" }).Ids());
         Assert.Equal("UnreachableData", Service.Check(facts with { Folder = facts.Folder with { IsReachable = false } }).Ids());
     }
 

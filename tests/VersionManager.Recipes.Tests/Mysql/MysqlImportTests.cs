@@ -63,6 +63,8 @@ public sealed class MysqlImportTests
         Assert.Equal("ExternalLog", Ids(Facts with { Logs = [new("log_bin_basename", "/var/log/bin", false)] }));
         Assert.Equal("ExternalLogin PeerUserUnknown", Ids(Facts with { ExternalLogins = ["a"], UnlistedUsers = ["b"] }));
         Assert.Equal("OtherPortsClose", Ids(Facts with { Listeners = 2 }));
+        Assert.Equal("", Ids(Facts with { Listeners = 2, HasIdleXPort = true }));
+        Assert.Equal("OtherPortsClose", Ids(Facts with { Listeners = 3, HasIdleXPort = true }));
         Assert.Equal("EnvironmentLost", Ids(Facts with { Environment = ["TZ"] }));
         Assert.Equal("EnvironmentLost", Ids(Facts with { Environment = ["LD_PRELOAD"] }));
         Assert.Equal("SocketGuardedByFolder", Ids(Facts with { SocketFolder = new("/run/mysqld", false) }));

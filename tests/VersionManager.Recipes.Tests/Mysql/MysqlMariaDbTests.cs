@@ -25,6 +25,14 @@ public sealed class MysqlMariaDbTests
         Assert.Equal(ids, new BackupFacts(new(from), new(to), "db 2.0", "backup", "/s", "mysql").Check().Ids());
 
     [Theory]
+    [InlineData("10.11.19", "11.8.9", true, "BackupJobBreaks")]
+    [InlineData("10.11.19", "11.8.9", false, "")]
+    [InlineData("10.11.14", "10.11.19", true, "")]
+    [InlineData("11.8.9", "10.11.19", true, "")]
+    public void BackupJob_StopsOnlyAnUpgradeToANewSeries(string from, string to, bool hasJob, string ids) =>
+        Assert.Equal(ids, BackupFacts.CheckJob(new(from), new(to), hasJob).Ids());
+
+    [Theory]
     [InlineData("10.11", "11.8", "NewerData")]
     [InlineData("11.8", "10.11", "")]
     [InlineData("11.8", "11.8", "")]

@@ -47,12 +47,44 @@ public sealed class MysqlSettingTests
     [InlineData("require_secure_transport=ON", "require_secure_transport=OFF", false, true, "AccessWidens")]
     [InlineData("local_infile=OFF", "local_infile=ON", false, true, "AccessWidens")]
     [InlineData("secure_file_priv=/files", "secure_file_priv=", false, true, "AccessWidens")]
+    [InlineData("tls_version=TLSv1.3", "tls_version=TLSv1.2", false, true, "AccessWidens")]
+    [InlineData("sql_mode=ANSI", "sql_mode=", false, true, "ResultsChange")]
+    [InlineData("sql_mode=ANSI", "sql_mode=", true, true, "SettingChanges")]
+    [InlineData("sql_mode=ANSI", "sql_mode=", false, false, "SettingChanges")]
+    [InlineData("event_scheduler=ON", "event_scheduler=OFF", false, true, "ResultsChange")]
+    [InlineData("sync_binlog=1", "sync_binlog=0", false, true, "DurabilityDrops")]
+    [InlineData("sync_binlog=0", "sync_binlog=1", false, true, "SettingChanges")]
+    [InlineData("binlog_expire_logs_seconds=90", "binlog_expire_logs_seconds=30", false, true, "DurabilityDrops")]
+    [InlineData("binlog_expire_logs_seconds=90", "binlog_expire_logs_seconds=0", false, true, "SettingChanges")]
     public void Restriction_ThatAReleaseLoses_IsRefused(string before, string after, bool isStated, bool isForward, string ids)
     {
         Variables source = Start(Upgrade.Source, before) with { Stated = Set(Upgrade.Source.Stated, before) };
         Variables target = Start(Upgrade.Target, after) with { Stated = Set(Upgrade.Target.Stated, isStated ? after : "") };
 
         Assert.Equal(ids, new SettingFacts(source, target, isForward).Check([]).Ids());
+    }
+
+    [Fact]
+    public void TimeZone_WhoseOptionTheReleaseLacks_ChangesResults()
+    {
+        Variables source = Start(Upgrade.Source, "time_zone=+09:00") with
+        {
+            Stated = Set(Upgrade.Source.Stated, "default_time_zone=+09:00"),
+        };
+
+        Assert.Equal("ResultsChange", new SettingFacts(source, Start(Upgrade.Target, "time_zone=SYSTEM"), true).Check([]).Ids());
+    }
+
+    [Theory]
+    [InlineData("/var/log/mysql/bin", "/var/lib/mysql/bin", "LogFolderLost")]
+    [InlineData("/var/log/mysql/bin", "/var/log/mysql/bin", "")]
+    [InlineData("/var/lib/mysql/.vmproxy/data-1.0/bin", "/var/lib/mysql/bin", "")]
+    public void BinaryLog_ThatLeavesItsFolder_IsAHarm(string before, string after, string ids)
+    {
+        Variables source = Start(Upgrade.Source, $"datadir=/var/lib/mysql/.vmproxy/data-1.0/ log_bin_basename={before}");
+        Variables target = Start(Upgrade.Target, $"datadir=/var/lib/mysql/ log_bin_basename={after}");
+
+        Assert.Equal(ids, new SettingFacts(source, target, true).Check([]).Ids());
     }
 
     [Theory]

@@ -1,8 +1,10 @@
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Copying;
+using VersionManager.Recipes.Redis.Handovers;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Phases;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
 using static VersionManager.Recipes.Tests.RedisCases;
 
 namespace VersionManager.Recipes.Tests;
@@ -42,7 +44,8 @@ public sealed class RedisCheckTests
             ("TooFewReplicas SaveExceedsPause", large.CheckPrimary(1, 0, 10)),
             ("", (large with { Target = logging }).CheckPrimary(0, 0, 10)),
             ("", copy.CheckComparison(null, "")),
-            ("OnlyCountsCompared ServerBug", copy.CheckComparison("it is off", "cmdstat_xreadgroup"))
+            ("OnlyCountsCompared ServerBug", copy.CheckComparison(Keyspace.TurnedOff, "cmdstat_xreadgroup")),
+            ("CopyNotCompared ServerBugChangesData", copy.CheckComparison("A refuses SCAN", "cmdstat_ts.incrby"))
         );
     }
 
@@ -143,6 +146,7 @@ public sealed class RedisCheckTests
         SettingsFacts memory = Same.With("maxmemory", "1", "2");
         SettingsFacts changed = memory with { Before = memory.Before with { Initial = new() { ["maxmemory"] = "3" } } };
         SettingsFacts optional = Same.With("tls-auth-clients", "yes", "no");
+        SettingsFacts dropped = Same with { Before = Same.With("tls-new", "yes", "").Before.Stating("tls-new") };
         Expect(
             facts => new SettingsComparison(facts, "B", "a:1").Check(),
             ("", Same),
@@ -165,6 +169,8 @@ public sealed class RedisCheckTests
             ("SettingChanges", memory with { IsUpgrade = false, Before = memory.Before.Stating("maxmemory") }),
             ("SettingCopiedUntilRestart", changed with { IsUpgrade = false, Before = changed.Before.Stating("maxmemory") }),
             ("SettingDropped", changed with { After = Same.After with { Values = [] } }),
+            ("ProtectiveSettingDropped", dropped),
+            ("SettingDropped", dropped with { IsUpgrade = false }),
             ("SettingChanges", Same.With("acl-pubsub-default", "resetchannels", "allchannels")),
             ("DefaultsChange", Same.With("repl-diskless-sync", "no", "yes"))
         );
@@ -207,6 +213,13 @@ public sealed class RedisCheckTests
         );
     }
 
+    [Theory]
+    [InlineData("rename-command KEYS \"\"", true, "")]
+    [InlineData("rename-command scan \"\"", true, "CopyNotCompared")]
+    [InlineData("rename-command scan \"\"", false, "")]
+    public void UpgradePlan_NamesAHiddenScan_BeforeTheFirstRestart(string line, bool verifies, string ids) =>
+        Assert.Equal(ids, Upgrade.CheckSwitch(HostConfig.Parse(line), verifies).Ids());
+
     [Fact]
     public void Sentinel_KeepsItsStateAndLogin()
     {
@@ -217,6 +230,7 @@ public sealed class RedisCheckTests
             ("SentinelLockedOut", check.Check(Pair with { Users = [user with { After = "on #2" }] }, "", true)),
             ("SentinelLineIgnored", check.Check(Pair, "sentinel monitor m a 1 3", true)),
             ("", new SentinelCheck("").Check(Pair, "", false)),
+            ("", new SentinelCheck("").Check(Pair with { Settings = Same with { IsUpgrade = false } }, "", true)),
             ("ExternalSentinel", new SentinelCheck("").Check(Pair, "", true))
         );
     }

@@ -124,7 +124,9 @@ public sealed class RedisImportTests
             ("ClientLimit", Found.With("maxclients", "65505")),
             ("PurgeDeletesData", Found.With(Found.Service with { Data = "/var/lib/redis" }) with { HasPackage = true }),
             ("SnapshotStays", Found.With("save", "") with { Existing = ["dump.rdb"] }),
-            ("KilledWhileSaving", InUnit with { StopTimeout = "1min 30s" }),
+            ("", InUnit.Saying("used_memory_dataset:800000000") with { StopTimeout = "1min 30s" }),
+            ("", InUnit.Saying("used_memory_dataset:1000000000") with { StopTimeout = "1h 1s" }),
+            ("KilledWhileSaving", InUnit.Saying("used_memory_dataset:1000000000") with { StopTimeout = "1min 30s" }),
             ("SocketGuardedByFolder", Found.With("unixsocketperm", "777") with { SocketFolder = new("/a", false) }),
             (
                 "SocketGuardedByFolder",

@@ -53,22 +53,13 @@ internal sealed record NodeFacts(string[] Members, string Hosts, string[] Nodes,
         : [];
 }
 
-/// <summary>An alarm that is not the recipe's, and the first v2 key or the error of asking for it.</summary>
-internal sealed record ContentFacts(string? Alarm, string? V2Key = null, string? V2Error = null)
+/// <summary>An alarm that is not the recipe's.</summary>
+internal sealed record ContentFacts(string? Alarm)
 {
     public static readonly Rule ActiveAlarm = Rule.Refusal(
         "The cluster has the alarm {alarm}.",
         "Fix its cause and run 'etcdctl alarm disarm'."
     );
-    public static readonly Rule V2Keys = Rule.Refusal("The cluster has v2 keys, such as {key}.", "Snapshots hold only v3 data.");
-    public static readonly Rule V2Unreadable = Rule.Refusal(
-        "Cannot check for v2 keys, which snapshots do not hold.",
-        "Disable v2 authentication. {cause}"
-    );
 
-    public IEnumerable<Finding> Decide() =>
-        Alarm is not null ? [ActiveAlarm.Of(Alarm)]
-        : V2Error is not null ? [V2Unreadable.Of(V2Error)]
-        : V2Key is not null ? [V2Keys.Of(V2Key)]
-        : [];
+    public IEnumerable<Finding> Decide() => ActiveAlarm.When(Alarm is not null, Alarm);
 }

@@ -6,10 +6,11 @@ namespace VersionManager.Recipes.Etcd.Checks;
 internal static class KnownBugs
 {
     public static readonly Rule BugInTarget = Rule.Warning(
-        Harm.None,
+        Harm.Loss,
         "etcd {target} {bug} ({link}).",
         "The fix is in {versions}."
     );
+    public static readonly Rule BugReturns = Rule.Fact(PlanTopic.Copy, "The earlier etcd {target} {bug} ({link}).");
     public static readonly Rule BugInSource = Rule.Fact(
         PlanTopic.Pause,
         "Server {source} {bug} ({link}). The switch stops if the members have different data."
@@ -45,16 +46,23 @@ internal static class KnownBugs
         {
             string link = $"https://github.com/etcd-io/etcd/pull/{bug.PullRequest}";
             if (bug.Affects(target) && !bug.Affects(source))
-                yield return BugInTarget.Of(target, bug.Effect, link, bug.Fixes.Split(' '));
+            {
+                // Who asks for an earlier version asks for its bugs, and going back must stay possible.
+                yield return Parse(target) < Parse(source)
+                    ? BugReturns.Of(target, bug.Effect, link)
+                    : BugInTarget.Of(target, bug.Effect, link, bug.Fixes.Split(' '));
+            }
             if (bug.IsCommon && members > 1 && bug.Affects(source))
                 yield return BugInSource.Of(source, bug.Effect, link);
         }
     }
 
+    private static Version? Parse(string text) => Version.TryParse(text.Split('-', '+')[0], out Version? version) ? version : null;
+
     private sealed record Bug(string Since, string Fixes, When Condition, string Effect, int PullRequest, bool IsCommon = false)
     {
         public bool Affects(string text) =>
-            Version.TryParse(text.Split('-', '+')[0], out Version? version)
+            Parse(text) is Version version
             && version >= Version.Parse(Since)
             && !Fixes.Split(' ').Select(Version.Parse).Any(fix => fix.Minor == version.Minor && fix <= version);
     }

@@ -49,7 +49,7 @@ internal sealed record ReleaseFacts(Release Source, Release Target, bool IsForwa
         "If you go back while version {target} is down, run 'etcdctl alarm disarm'."
     );
     public static readonly Rule NoWayBack = Rule.Warning(
-        Harm.None,
+        Harm.Loss,
         "The way back will be refused, because version {source} {obstacle}."
     );
 

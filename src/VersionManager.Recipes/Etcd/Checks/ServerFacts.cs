@@ -34,9 +34,9 @@ internal sealed record ServerFacts(
         "The restore needs {needed} MiB of disk space, but {free} MiB are free."
     );
     public static readonly Rule UnrecordedSettings = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "Version {version} does not record its settings.",
-        "Most of its ETCD_ variables cannot be compared."
+        "Most of its ETCD_ variables cannot be compared, so make sure that the new release has its access rules."
     );
     public static readonly Rule PeerPortOpened = Rule.Refusal(
         "The peer port of version {source} is local, but version {target} opens it to the network.",
@@ -58,14 +58,14 @@ internal sealed record ServerFacts(
                 PlanTopic.Rollback,
                 $"Version {releases.Source.Version} gets no later writes, so going back needs a full copy."
             ),
-            .. DecideRestore(releases.Source, releases.Target, start),
+            .. DecideRestore(releases.Source, releases.Target, start, releases.IsForward),
             .. SettingsComparison.Decide(releases, Settings.Parse(SourceSettings), Settings.Parse(TargetSettings)),
             .. releases.IsForward ? releases.DecideWayBack(HasAuthentication) : [],
             .. releases.IsForward ? KnownBugs.Warnings(Etcd, start.Etcd, Members, HasAuthentication) : [],
         ];
     }
 
-    private IEnumerable<Finding> DecideRestore(Release source, Release target, StartRecord start)
+    private IEnumerable<Finding> DecideRestore(Release source, Release target, StartRecord start, bool isForward)
     {
         // Earlier recipes ask the source through its JSON gateway.
         if (!target.HasSnapshotSocket && !HasGateway)
@@ -79,7 +79,8 @@ internal sealed record ServerFacts(
         long needed = (2 * Bytes) + (128 * MiB);
         if (FreeBytes < needed)
             yield return NoSpaceToRestore.Of(needed / MiB, FreeBytes / MiB);
-        foreach (Release release in new[] { source, target }.Where(release => !release.RecordsSettings))
+        // Going back restores the older release's rules, whatever they are.
+        foreach (Release release in new[] { source, target }.Where(release => isForward && !release.RecordsSettings))
             yield return UnrecordedSettings.Of(release.Version);
         // The peer port may have no authentication.
         if (IsPeerPortOpen == false)

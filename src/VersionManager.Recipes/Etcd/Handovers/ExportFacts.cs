@@ -18,6 +18,11 @@ internal sealed record ExportFacts(
         Harm.None,
         "These settings have changed since the import, and get the host's values: {names}."
     );
+    public static readonly Rule ProtectionReverts = Rule.Warning(
+        Harm.Access,
+        "These settings affect access or durability, have changed since the import, and get the host's values: {names}.",
+        "Give the host's configuration the same values before you accept this."
+    );
     public static readonly Rule ExportWithoutSystemd = Rule.Warning(
         Harm.None,
         "The host has no systemd, so nothing starts the member after a reboot."
@@ -30,8 +35,12 @@ internal sealed record ExportFacts(
         string service = Service.Unit ?? "The member";
         List<Finding> findings = [Finding.Note($"{service} starts again with its own configuration.")];
         string[] changed = [.. now.Keys.Union(before.Keys).Where(name => now.Find(name) != before.Find(name))];
-        if (changed is not [])
-            findings.Add(SettingsRevert.Of(string.Join(' ', changed.Order(StringComparer.Ordinal))));
+        // A switch asks for the type of tokens, so that must not keep a failed upgrade from handing the member back.
+        findings.AddRange(
+            from name in changed.Order(StringComparer.Ordinal)
+            group name by MemberOptions.IsProtective(name) && name != "ETCD_AUTH_TOKEN" into names
+            select (names.Key ? ProtectionReverts : SettingsRevert).Of(string.Join(' ', names))
+        );
         return (Service.Plan(Member.Client.Port, Origin.Start), findings);
     }
 

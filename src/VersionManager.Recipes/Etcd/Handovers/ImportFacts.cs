@@ -36,11 +36,16 @@ internal sealed partial record ImportFacts(
         "Restrict port {port} in the host's firewall, and restart the member with {scheme}://0.0.0.0:{port}."
     );
     public static readonly Rule MetricsUrlsDropped = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "--listen-metrics-urls is dropped.",
-        "The client port serves /metrics and /health."
+        "Point its clients at /metrics and /health of the client port, and restart the member without it."
     );
     public static readonly Rule OptionWithoutFlag = Rule.Warning(Harm.None, "etcd has no flag for {option}, so it may be lost.");
+    public static readonly Rule ProtectionWithoutFlag = Rule.Warning(
+        Harm.Access,
+        "etcd has no flag for {option}, which may affect access or durability.",
+        "Remove it from the file, and restart the member."
+    );
     public static readonly Rule ImportWithoutUnit = Rule.Warning(
         Harm.None,
         "Nothing keeps the host's etcd from being started again.",
@@ -120,7 +125,7 @@ internal sealed partial record ImportFacts(
             .Select(flag => Settings.VariableOf(flag.Value));
         yield return Finding.Note($"The settings are those that {Member.Config} has now.");
         foreach (string name in options.Keys.Except(known).Where(name => name.StartsWith("ETCD_", StringComparison.Ordinal)))
-            yield return OptionWithoutFlag.Of(name);
+            yield return (MemberOptions.IsProtective(name) ? ProtectionWithoutFlag : OptionWithoutFlag).Of(name);
     }
 
     private IEnumerable<Finding> DecideListener(string name, int port)

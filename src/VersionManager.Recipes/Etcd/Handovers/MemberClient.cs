@@ -5,6 +5,7 @@ using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
 using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
@@ -45,6 +46,12 @@ internal sealed class MemberClient(Hook hook, MemberOptions options, Endpoint cl
             !Attempt.Until(() => IsHealthy(other, quorum.IsOwn(other)), 15 - (int)clock.Elapsed.TotalSeconds)
         );
         return (quorum with { Unhealthy = sick?.Url }).Decide().Require();
+    }
+
+    public V2Facts ObserveV2(string data)
+    {
+        using Port port = HostPort.Open(client, options.SchemeOf(MemberOptions.ClientUrls) == "https" ? FindIdentity() : null);
+        return V2Facts.Observe(port, _ => V2Files.FindNames(data));
     }
 
     /// <summary>Passes on this member's leadership, if it has it. Call it after <see cref="RequireQuorum"/>.</summary>

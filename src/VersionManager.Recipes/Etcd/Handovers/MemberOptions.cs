@@ -16,6 +16,9 @@ internal sealed partial class MemberOptions() : SortedDictionary<string, string>
 
     public static bool IsFlag(string name) => name != "" && name.All(c => c is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
 
+    /// <summary>Whether a flag or its variable affects access or durability.</summary>
+    public static bool IsProtective(string name) => Protective().IsMatch(name);
+
     public static MemberOptions Parse(IEnumerable<string> lines)
     {
         var options = new MemberOptions();
@@ -77,6 +80,9 @@ internal sealed partial class MemberOptions() : SortedDictionary<string, string>
         "^ETCD_(INITIAL_(ADVERTISE|CLUSTER)|DISCOVERY|ROOT_|(CONFIG_FILE|(DATA|WAL)_DIR|BIN|MEMBERS|(CLIENT|PEER)_PORT)=)"
     )]
     private static partial Regex Ignored();
+
+    [GeneratedRegex("auth|cert|ca.file|crl|cipher|tls|allowed|whitelist|bcrypt|fsync", RegexOptions.IgnoreCase)]
+    private static partial Regex Protective();
 
     [GeneratedRegex("_(CERT|KEY|CA|CRL)_FILE$")]
     private static partial Regex TlsFile();

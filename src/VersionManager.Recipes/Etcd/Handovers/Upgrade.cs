@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
@@ -29,7 +30,7 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
             string flag in FlagsIn(oldHelp).Except(FlagsIn(newHelp)).Where(flag => options.ContainsKey(Settings.VariableOf(flag)))
         )
         {
-            if (Protective().IsMatch(flag))
+            if (MemberOptions.IsProtective(flag))
                 yield return UpgradeDraft.ProtectiveSettingMissing.Of(to, flag);
             else if (flags.Contains(flag))
                 yield return FlagMissing.Of(to, flag, Settings.VariableOf(flag));
@@ -81,6 +82,13 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
         Programs.CheckVersion($"{to.Version}").Require();
         HostPlan import = discover();
         var draft = new UpgradeDraft(hook, plan, import.Variables!["ORIGIN_DATA"]);
+        // The switch would refuse these only after the import's restart.
+        draft.Findings.AddRange(client.ObserveV2(import.Variables["ORIGIN_DATA"]).Decide());
+        draft.Findings.AddRange(
+            KnownBugs
+                .Warnings($"{from.Version}", $"{to.Version}", peers.Length, hasAuthentication: false)
+                .Where(bug => bug.Harm != Harm.None)
+        );
         if (to.IsOfSuite)
             draft.Lasting.AddRange(CheckForSuite(member.Options, member.Process.Arguments, to.Version));
         else
@@ -109,7 +117,4 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
 
     [GeneratedRegex(@"^[ \t]+--([a-z0-9-]+)", RegexOptions.Multiline)]
     private static partial Regex Flag();
-
-    [GeneratedRegex("auth|cert|ca-file|cipher|tls|allowed|whitelist|bcrypt|fsync")]
-    private static partial Regex Protective();
 }

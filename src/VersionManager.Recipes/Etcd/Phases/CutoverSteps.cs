@@ -14,6 +14,8 @@ internal sealed class CutoverSteps(Options options) : ICutoverSteps, IDisposable
     {
         if (options.IsShadow)
             new ShadowCopy(_pair).Precopy();
+        else
+            SourceCheck.CheckV2(_pair);
     }
 
     public void Pause() => new Pause(_pair).Begin();

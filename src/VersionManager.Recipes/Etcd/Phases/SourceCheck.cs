@@ -1,16 +1,19 @@
-using System.Net;
-using System.Text.Json.Nodes;
 using Etcdserverpb;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Instance;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Etcd.Phases;
 
 /// <summary>Refuses clusters that a snapshot cannot carry. Clients can change these things, so the copy checks again.</summary>
 internal static class SourceCheck
 {
+    private const string SearchedFile = "/dev/shm/vmrecipe-v2-searched";
+
     public static Membership Run(VersionPair pair)
     {
         Options options = pair.Options;
@@ -26,18 +29,38 @@ internal static class SourceCheck
         string[] excluded = Membership.Split(pair.Hook["VM_EXCLUDED"] ?? "");
         new NodeFacts(members.Addresses, $"{members}", pair.Cutover.Members, excluded, options.IsShadow).Decide().Require();
         ObserveContents(pair).Decide().Require();
+        CheckV2(pair);
         return members;
+    }
+
+    /// <summary>The pause reads the member's log only if the v2 store has changed since this has last passed.</summary>
+    public static void CheckV2(VersionPair pair)
+    {
+        string searched = "";
+        Finding[] findings = V2Facts.Observe(pair.Source.Clients, FindNames).Decide();
+        pair.Hook.Report(findings);
+        if (findings is [])
+            Files.Replace(SearchedFile, searched, isDurable: false);
+
+        Dictionary<string, bool>? FindNames(string? index)
+        {
+            searched = $"{pair.Hook["VM_CUTOVER_ID"]} {index}";
+            bool isKnown = pair.Hook["VM_PHASE"] == "final" && (index is null || Files.ReadOrEmpty(SearchedFile) == searched);
+            return isKnown ? [] : V2Files.FindNames(FoldersOf(pair.SourceState));
+        }
     }
 
     private static ContentFacts ObserveContents(VersionPair pair)
     {
         string? alarm = null;
         Attempt.Require(() => alarm = pair.Source.FindOtherAlarm(), $"Version {pair.From} needs a quorum to list its alarms.");
-        using HttpResponseMessage response = pair.Source.Clients.Send("/v2/keys/");
-        if (response.StatusCode == HttpStatusCode.NotFound)
-            return new(alarm);
-        JsonNode? keys = null;
-        string? error = Attempt.Failure(() => keys = pair.Source.Clients.GetJson("/v2/keys/", json => json?["node"]?["nodes"]));
-        return new(alarm, keys is JsonArray { Count: > 0 } ? $"{keys[0]?["key"]}" : null, error);
+        return new(alarm);
+    }
+
+    private static string[] FoldersOf(StateFolder state)
+    {
+        var readable = new EnumerationOptions { IgnoreInaccessible = true };
+        string[] others = Directory.Exists(state.Root) ? Directory.GetDirectories(state.Root, "*", readable) : [];
+        return [state.Data, state.Root, .. others];
     }
 }

@@ -18,6 +18,23 @@ internal sealed record BackupFacts(Version From, Version To, string Release, str
         $"Until the host has the new one, run: {FrontEnd.Current.RunInGuest} {{version}} -Node NODE "
             + "-OutFile backup.xb -Command {command}"
     );
+    public static readonly Rule BackupJobBreaks = Rule.Warning(
+        Harm.Loss,
+        "A job backs this server up with the mariadb-backup of {series}. That does not support {target}, but can report success.",
+        "Change the job to the new server's own mariadb-backup, or to mariadb-dump, before you accept this."
+    );
+
+    // mariadb-backup runs BACKUP STAGE. The recipe's own copies do too.
+    private const string Backups = $"""
+        SELECT user FROM performance_schema.events_statements_summary_by_user_by_event_name
+        WHERE event_name = 'statement/sql/backup' AND count_star > 0 AND user <> '{Server.Account}'
+        """;
+
+    /// <summary>Whether mariadb-backup has run since the source's start. A rollback does not ask.</summary>
+    public bool HasJob { get; init; }
+
+    public static Finding[] CheckJob(Version from, Version to, bool hasJob) =>
+        BackupJobBreaks.When(hasJob && to > from && to.ToString(2) != from.ToString(2), from.ToString(2), to.ToString(2));
 
     /// <summary>Null for MySQL, and for a server that has no socket on the host, and so no such job.</summary>
     public static BackupFacts? Observe(ServerPair servers) =>
@@ -30,12 +47,15 @@ internal sealed record BackupFacts(Version From, Version To, string Release, str
                 socket,
                 Environment.UserName
             )
+            {
+                HasJob = servers.Cutover.IsForward && servers.Source.Column(Backups) is not [],
+            }
             : null;
 
     public Finding[] Check()
     {
         string[] words = [Program, "--no-defaults", "--backup", "--stream=xbstream", $"--socket={Socket}", $"--user={User}"];
         IEnumerable<string> quoted = words.Append("--target-dir=/tmp").Select(word => $"'{word.Replace("'", "''")}'");
-        return To > From ? [BackupNeedsNewProgram.Of(From, Release, quoted)] : [];
+        return To > From ? [.. CheckJob(From, To, HasJob), BackupNeedsNewProgram.Of(From, Release, quoted)] : [];
     }
 }

@@ -27,6 +27,10 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
         Harm.None,
         "A rollback that copies everything will fail because of {objects}"
     );
+    public static readonly Rule RollbackRunsCode = Rule.Warning(
+        Harm.None,
+        "A rollback that copies everything will be refused. {reason}"
+    );
     public static readonly Rule OlderRecipeLacksDefiners = Rule.Warning(
         Harm.None,
         "The older release has the recipe of 0.4.0, so a rollback that copies everything can fail at these views: {views}.",
@@ -54,6 +58,9 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
     /// <summary>Of an upgrade.</summary>
     public FollowFacts? Following { get; init; }
 
+    /// <summary>What the dump of a logical copy would run. The other methods open no such view.</summary>
+    public Finding[] OfDump { get; init; } = [];
+
     public CopyMethod Method =>
         Copy switch
         {
@@ -71,6 +78,7 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
         return new(servers.Target.Name, hasLimits ? LogicalLimits.Observe(servers) : null, copy, servers.Cutover.IsForward)
         {
             Following = servers.Cutover.IsForward ? FollowFacts.Observe(servers, copy?.Bytes ?? 0) : null,
+            OfDump = hasLimits ? InvokerViews.CheckDump(servers.Source) : [],
         };
     }
 
@@ -84,6 +92,7 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
             findings.Add(LogicalCopyImpossible.Of(obstacle, string.Join(" Nor can it take ", limits)));
         else if (IsForward)
             findings.Add(CopyIsLogical.Of(obstacle));
+        findings.AddRange(Method == CopyMethod.Logical ? OfDump : OfDump.Select(code => RollbackRunsCode.Of(code.Message)));
         if (Copy?.Lock is var (tables, seconds))
             findings.AddRange(CopyLocksTables.IfAny(tables, seconds));
         if (Copy is not null && Copy.FreeBytes < Copy.Bytes + Copy.Reserve)

@@ -67,7 +67,7 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
         );
         StateFolder older = servers.Cutover.IsForward ? servers.SourceState : servers.TargetState;
         bool copiesDefiners = StateFolder.Load(older.Login).ContainsKey(StateFolder.CopiesDefiners);
-        string skip = InvokerViews.FindFunctions(source) is [] ? "" : InvokerViews.Skip;
+        string skip = InvokerViews.AreUsed(source) ? InvokerViews.Skip : "";
         return new(FindBrokenViews(source, skip), source.Column(foreign), ColumnProbe.FindFourBytes(source), json)
         {
             NeedDefiners = copiesDefiners || needDefiners is null ? [] : source.Column(needDefiners),

@@ -24,6 +24,8 @@ internal sealed class MariaDbLogicalCopy(Options options, Hook request, Server f
         AddDefiners(StandIn);
         // CREATE VIEW can run them, which must not be as this account. The table is copied again below.
         Target.Execute("UPDATE mysql.proc SET security_type = 'DEFINER' WHERE type <> 'PROCEDURE' AND db <> 'sys'");
+        // The check may be long ago.
+        Request.Consent.Judge(InvokerViews.CheckDump(Source)).Require();
         Restore(DumpDefinitions("--skip-triggers"));
         string triggers = DumpTriggers();
         ColumnProbe.AssertEqual(From, Target);

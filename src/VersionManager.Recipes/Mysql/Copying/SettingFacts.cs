@@ -1,3 +1,4 @@
+using System.Globalization;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Mysql.Servers;
 
@@ -22,6 +23,21 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
     public static readonly Rule AccessWidens = Rule.Refusal(
         "The release lacks an option that restricts access, which changes {change}.",
         "State it in the my.cnf of version {target}, with either value."
+    );
+    public static readonly Rule ResultsChange = Rule.Warning(
+        Harm.WrongResult,
+        "The release lacks an option that affects results, which changes {change}.",
+        AccessWidens.Remedy
+    );
+    public static readonly Rule DurabilityDrops = Rule.Warning(
+        Harm.Loss,
+        "The release lacks an option that keeps commits or binary logs, which changes {change}.",
+        AccessWidens.Remedy
+    );
+    public static readonly Rule LogFolderLost = Rule.Warning(
+        Harm.WrongResult,
+        "The binary log moves to the data directory, so jobs that read {folder} would find no new files.",
+        "Name that folder in log_bin, and among the state folders of version {target}."
     );
     public static readonly Rule SettingChanges = Rule.Warning(Harm.None, "The setting changes: {change}.");
     public static readonly Rule DefaultsChange = Rule.Fact(PlanTopic.Clients, "Defaults change: {changes}.");
@@ -50,14 +66,53 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
         // The activation gives them the source's values, but only until the next restart.
         foreach (string name in Role.Switches)
         {
-            if (Source.Stated.GetValueOrDefault(name) != Target.Stated.GetValueOrDefault(name))
+            if (IsOmitted(name) && Source.Now.GetValueOrDefault(name) == "ON")
+                yield return ResultsChange.Of($"{name} at the next restart", Target.Version);
+            else if (Source.Stated.GetValueOrDefault(name) != Target.Stated.GetValueOrDefault(name))
                 yield return RoleOptionDiffers.Of(name, Target.Version);
         }
         string[] different = [.. Source.Now.Keys.Where(Differs).Except(Carried())];
-        foreach (string name in different.Intersect(stated))
-            yield return Widens(name) ? AccessWidens.Of(Describe(name), Target.Version) : SettingChanges.Of(Describe(name));
-        foreach (string[] names in different.Except(stated).Chunk(5))
+        ILookup<bool, string> isStated = different.ToLookup(name =>
+            stated.Contains(name) || stated.Contains(OptionKinds.OptionOf(name))
+        );
+        foreach (string name in isStated[true])
+            yield return FindHarm(name)?.Of(Describe(name), Target.Version) ?? SettingChanges.Of(Describe(name));
+        foreach (string[] names in isStated[false].Chunk(5))
             yield return DefaultsChange.Of(names.Select(Describe));
+        if (IsForward && Source.LogFolder is string folder && Target.LogFolder is null)
+            yield return LogFolderLost.Of(folder, Target.Version);
+    }
+
+    // A value that a release states is asked for, and so are the older release's on the way back.
+    private bool IsOmitted(string name) =>
+        IsForward && Source.States(name) && !Target.States(name);
+
+    private Rule? FindHarm(string name)
+    {
+        if (Widens(name) || (IsOmitted(name) && OptionKinds.GuardsAccess(name)))
+            return AccessWidens;
+        if (!IsOmitted(name))
+            return null;
+        if (OptionKinds.AffectsResults(name))
+            return ResultsChange;
+        bool isWeaker = name switch
+        {
+            "sync_binlog" or "innodb_flush_log_at_trx_commit" => Source.Now[name] == "1",
+            "binlog_expire_logs_seconds" or "expire_logs_days" => !Target.States("binlog_expire_logs_seconds")
+                && !Target.States("expire_logs_days")
+                && Retention(Target) < Retention(Source),
+            _ => false,
+        };
+        return isWeaker ? DurabilityDrops : null;
+
+        // Logs never expire with 0 in both variables.
+        static double Retention(Variables server) =>
+            Number(server, "binlog_expire_logs_seconds") is > 0 and var seconds ? seconds
+            : Number(server, "expire_logs_days") is > 0 and var days ? days * 86400
+            : double.MaxValue;
+
+        static double Number(Variables server, string name) =>
+            double.Parse(server.Now.GetValueOrDefault(name, "0"), CultureInfo.InvariantCulture);
     }
 
     private bool Widens(string name) =>

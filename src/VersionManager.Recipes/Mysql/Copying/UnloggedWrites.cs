@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
@@ -13,8 +14,40 @@ internal sealed class UnloggedWrites(ServerPair servers)
         WHERE count_star > sum_errors AND LOWER(digest_text) LIKE 'set %sql_log_bin%'
         """;
 
+    // The statements of a stored program have no digest.
+    private const string Programs = $"""
+        SELECT CONCAT(table_schema, '.', name) FROM (
+            SELECT routine_schema table_schema, routine_name name, routine_definition body FROM information_schema.routines
+            UNION ALL SELECT event_schema, event_name, event_definition FROM information_schema.events) programs
+        WHERE table_schema {Catalog.OfUsers} AND INSTR(LOWER(body), 'sql_log_bin') ORDER BY 1
+        """;
+
+    private const string LogTables = """
+        SELECT name FROM (SELECT 'mysql.general_log' name, @@general_log is_on
+            UNION SELECT 'mysql.slow_log', @@GLOBAL.slow_query_log) logs
+        WHERE is_on AND FIND_IN_SET('TABLE', @@log_output)
+        """;
+
+    public static readonly Rule UnloggedProgram = Rule.Warning(
+        Harm.Loss,
+        "These stored programs use sql_log_bin, so the copy can miss their writes: {programs}.",
+        "Remove that from them, or keep them from running until the switch has ended."
+    );
+    public static readonly Rule LogTableNotCopied = Rule.Warning(
+        Harm.Loss,
+        "The server logs to {tables}, whose rows are not replicated.",
+        "Save the rows that you need, and set log_output to FILE."
+    );
+
     private readonly StateFolder _state = new Options(servers.Hook).State;
     private readonly bool _isIgnored = Options.IgnoreUnlogged.Text(servers.Hook) == "yes";
+
+    /// <summary>Finds the unlogged writes that would go unnoticed. On the way back, the programs force a full copy.</summary>
+    public static Finding[] Check(Hook hook, Func<string, List<string>> query) =>
+        [.. UnloggedProgram.IfAny(FindPrograms(hook, query)), .. LogTableNotCopied.IfAny(query(LogTables))];
+
+    public static List<string> FindPrograms(Hook hook, Func<string, List<string>> query) =>
+        Options.IgnoreUnlogged.Text(hook) == "yes" ? [] : query(Programs);
 
     /// <summary>Runs a full copy, after which earlier writes no longer matter.</summary>
     public void Reset(Action copy)

@@ -53,6 +53,16 @@ internal sealed record Variables(
             StateFolder.Load(state.Stated)
         );
 
+    /// <summary>The folder of the binary log, unless that is the data directory. MariaDB names that by a link inside it.</summary>
+    public string? LogFolder =>
+        Path.GetDirectoryName(Now.GetValueOrDefault("log_bin_basename")) is ['/', ..] folder
+        && !$"{Now["datadir"]}/".StartsWith($"{folder}/", StringComparison.Ordinal)
+            ? folder
+            : null;
+
+    /// <summary>Whether the option file sets a variable.</summary>
+    public bool States(string name) => Stated.ContainsKey(name) || Stated.ContainsKey(OptionKinds.OptionOf(name));
+
     /// <summary>The names that SET PERSIST or SET GLOBAL has set.</summary>
     public IEnumerable<string> Changed() => Saved.Keys.Union(Now.Except(Started).Select(pair => pair.Key).Except(Own));
 }

@@ -146,7 +146,10 @@ internal sealed class Export : IExport
             name,
             program!,
             new(Account.Current, HostServer.ProgramsOf(program!), DataOf(hook), port, socket, dialect.Name)
-        );
+        )
+        {
+            Zone = hook["TZ"],
+        };
     }
 
     // The logs' index names their folder. A later version's own folder stays on its disk, so that path may become a link.
@@ -203,8 +206,11 @@ internal sealed class Export : IExport
             globals["version"],
             Host.Command(service.Program, "--no-defaults", "--version").Text(),
             globals["system_time_zone"],
-            Host.Run("date", "+%Z"),
+            string.Join(' ', NameZone("now"), NameZone("15 January"), NameZone("15 July")),
             ExportFolder.Observe(_server.Data, service.Name)
         );
+
+        string NameZone(string day) =>
+            Host.Run("env", [.. service.Zone is null ? [] : new[] { $"TZ={service.Zone}" }, "date", "-d", day, "+%Z"]);
     }
 }

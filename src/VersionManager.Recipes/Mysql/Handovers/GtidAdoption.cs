@@ -27,6 +27,11 @@ internal static class GtidAdoption
         "{count} replicas or other readers of the binary log are not part of the import, and GTIDs could stop them.",
         "Import them in the same command, or disconnect them."
     );
+    public static readonly Rule GtidsNotAdopted = Rule.Warning(
+        Harm.None,
+        "This replica has not changed to GTIDs, so a switch is refused. {error}",
+        "Restart it to try again."
+    );
 
     public static Finding[] Describe(Dictionary<string, string> globals, bool isReplica) =>
         globals["gtid_mode"] == "ON"
@@ -91,7 +96,7 @@ internal static class GtidAdoption
         }
         catch (HookException error)
         {
-            hook.Warn($"This replica has not changed to GTIDs. Restart it to try again. {error.Message}");
+            hook.Report([GtidsNotAdopted.Of(error.Message)]);
         }
     }
 

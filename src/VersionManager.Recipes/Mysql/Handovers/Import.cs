@@ -11,6 +11,8 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 internal sealed class Import(Hook hook) : IImport
 {
     private const string WrittenFiles = "SELECT CONCAT(@@secure_file_priv, '/.'), @@slow_query_log_file, @@general_log_file";
+    private const string Usage =
+        "SHOW GLOBAL STATUS WHERE variable_name IN ('Mysqlx_connections_accepted', 'Mysqlx_port', 'Com_backup')";
     private const string QueryLogs = """
         SELECT 'slow_query_log_file', @@slow_query_log_file FROM DUAL WHERE @@GLOBAL.slow_query_log
         UNION SELECT 'general_log_file', @@general_log_file FROM DUAL WHERE @@general_log
@@ -85,6 +87,7 @@ internal sealed class Import(Hook hook) : IImport
             socket,
             dialect.Name
         );
+        Dictionary<string, string> status = client.Rows(Usage).ToDictionary(row => row[0], row => row[1]);
         return new(
             server,
             process.Unit!,
@@ -109,6 +112,10 @@ internal sealed class Import(Hook hook) : IImport
         )
         {
             Arguments = process.Arguments,
+            HasIdleXPort =
+                status.GetValueOrDefault("Mysqlx_connections_accepted") == "0"
+                && listeners.Any(listener => $"{listener.Port}" == status.GetValueOrDefault("Mysqlx_port")),
+            HasBackupJob = status.GetValueOrDefault("Com_backup", "0") != "0",
             Runtime = host.ObserveRuntime(client, isGuest: false),
             ExternalLogins = [.. host.UsersOf(client, "pam|gssapi|ldap|kerberos")],
             UnlistedUsers = PeerUsers.FindUnlisted(host.UsersOf(client, "socket")),

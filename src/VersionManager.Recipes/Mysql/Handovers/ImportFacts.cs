@@ -57,6 +57,12 @@ internal sealed record ImportFacts(
     /// <summary>Its command line.</summary>
     public string[] Arguments { get; init; } = [];
 
+    /// <summary>Whether the X Protocol has a port, as MySQL does by default, but has never had a client.</summary>
+    public bool HasIdleXPort { get; init; }
+
+    /// <summary>Whether mariadb-backup has run since the server's start.</summary>
+    public bool HasBackupJob { get; init; }
+
     public RuntimeOptions Runtime { get; init; } = new([]);
 
     /// <summary>The users who log in through PAM, Kerberos or LDAP.</summary>

@@ -62,9 +62,9 @@ internal static class ImportRules
         "Rename them with RENAME USER."
     );
     public static readonly Rule OtherPortsClose = Rule.Warning(
-        Harm.None,
-        "Only port {port} stays open.",
-        "The X Protocol and the administrative port do not."
+        Harm.Access,
+        "Only port {port} stays open, and not that of the X Protocol or of administrators.",
+        "Move their clients to it. Then set mysqlx = OFF, remove admin_address or extra_port, and restart the server."
     );
     public static readonly Rule EnvironmentLost = Rule.Warning(
         Harm.None,
@@ -72,7 +72,7 @@ internal static class ImportRules
         $"Set them with {FrontEnd.Current.SetOption}."
     );
     public static readonly Rule ExternalLogin = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "A guest lacks the host's passwords, keytab and login daemons, so these users may be denied: {users}.",
         "Give them a password in the server."
     );
@@ -174,8 +174,10 @@ internal static class ImportRules
             yield return SocketInData.Of(server.Socket);
         foreach (LogFile log in facts.Logs.Where(log => hasLog && !log.IsInData && !CanKeep(log)))
             yield return ExternalLog.Of(log.Variable, log.Path);
-        if (facts.Listeners != 1)
+        if (facts.Listeners - (facts.HasIdleXPort ? 1 : 0) > 1)
             yield return OtherPortsClose.Of(server.Port);
+        else if (facts.Listeners > 1)
+            yield return Finding.Note("The port of the X Protocol closes. No client has used it since the server's start.");
         if (facts.Environment.Any(name => name is "TZ" or "LD_PRELOAD"))
             yield return EnvironmentLost.Of();
         int wanted = int.Parse(globals["max_connections"], CultureInfo.InvariantCulture);

@@ -7,6 +7,7 @@ using VersionManager.Recipes.Os;
 namespace VersionManager.Recipes.Mysql.Handovers;
 
 /// <summary>The host and the running version before an export to a new unit.</summary>
+/// <remarks>The host's zone has a name for each season, since MariaDB keeps the one from its start.</remarks>
 internal sealed record ExportFacts(
     bool IsNameTaken,
     string Version,
@@ -29,10 +30,17 @@ internal sealed record NewService(string Name, string Program, HostServer Server
         "Install that version on the host, or switch to a release with the host's version."
     );
     public static readonly Rule TimeZoneChanges = Rule.Warning(
-        Harm.None,
-        "The system time zone changes from {zone}.",
-        "Set TZ in a drop-in of {unit} first."
+        Harm.WrongResult,
+        "The system time zone changes from {zone} to the host's.",
+        $"Name that zone in TZ with {FrontEnd.Current.SetOption}, and the new unit gets it."
     );
+
+    /// <summary>The guest's TZ, which the unit gets. Root installs the unit, so any other text than a zone is left out.</summary>
+    public string? Zone
+    {
+        get;
+        init => field = value?.All(c => char.IsAsciiLetterOrDigit(c) || "_/+-:,.<>".Contains(c)) == true ? value : null;
+    }
 
     public string Unit => $"{Name}.service";
 
@@ -53,8 +61,8 @@ internal sealed record NewService(string Name, string Program, HostServer Server
             yield return HostVersionDiffers.Of(facts.Version, Program);
         foreach (Finding finding in facts.Folder.Check(Server.Account))
             yield return finding;
-        if (facts.TimeZone != facts.HostTimeZone)
-            yield return TimeZoneChanges.Of(facts.TimeZone, Unit);
+        if (!facts.HostTimeZone.Split(' ').Contains(facts.TimeZone))
+            yield return TimeZoneChanges.Of(facts.TimeZone);
         yield return Finding.Note(
             $"The new unit {Unit} runs {Program} as {Server.Account.User}, "
                 + $"with {OptionFile} and its data in {facts.Folder.Target}."
@@ -86,14 +94,15 @@ internal sealed record NewService(string Name, string Program, HostServer Server
             $"{application} (MySQL)",
             Server.Account,
             Server.Data,
-            $"ExecStart={Program} --defaults-file={OptionFile}",
+            [$"ExecStart={Program} --defaults-file={OptionFile}",
+            .. Zone is null ? [] : new[] { $"Environment=TZ={Zone}" },
             "Restart=on-failure",
             "TimeoutStopSec=infinity",
             $"RuntimeDirectory={runtime}",
             "RuntimeDirectoryPreserve=yes",
             "LimitNOFILE=65535",
             "NoNewPrivileges=true",
-            "ProtectSystem=full"
+            "ProtectSystem=full"]
         );
     }
 }

@@ -40,7 +40,7 @@ internal sealed record OriginFacts(
         "Upgrade the host, or install the server package of {running}. Then export again."
     );
     public static readonly Rule HostUpgradesData = Rule.Warning(
-        Harm.None,
+        Harm.Loss,
         "The host has MariaDB {installed}, which upgrades the data of {running} in place, with no way back.",
         "Switch to a release with {installed} first."
     );
@@ -55,6 +55,11 @@ internal sealed record OriginFacts(
     public static readonly Rule HostOptionsReturn = Rule.Warning(
         Harm.None,
         "The host's option files also set these, which the release does not: {names}."
+    );
+    public static readonly Rule HostOptionsChangeResults = Rule.Warning(
+        Harm.WrongResult,
+        "The host's option files also set these, which change what clients get: {names}.",
+        "Remove them there, or restart the version with them in MYSQL_NODE_CONFIG."
     );
 
     private const string PurgeOption = "slave_connections_needed_for_purge";
@@ -114,7 +119,9 @@ internal sealed record OriginFacts(
             .ToLines(OfHost, Data)
             .Select(HostOptions.NameIn)
             .Except(HostOptions.ToLines(OfGuest, Data).Concat(Runtime.Lines()).Select(HostOptions.NameIn));
-        foreach (Finding finding in HostOptionsReturn.IfAny(added).Concat(Runtime.Check()))
+        ILookup<bool, string> visible = added.ToLookup(name => OptionKinds.AffectsResults(name) || OptionKinds.GuardsAccess(name));
+        Finding[] changes = [.. HostOptionsChangeResults.IfAny(visible[true]), .. HostOptionsReturn.IfAny(visible[false])];
+        foreach (Finding finding in changes.Concat(Runtime.Check()))
             yield return finding;
         // A value may be a secret.
         string[] names = [.. missing.Select(HostOptions.NameIn).Distinct()];

@@ -7,13 +7,7 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 /// <summary>A variable of MariaDB that SET GLOBAL has changed. The name comes from the server, which may be a guest.</summary>
 internal sealed record ChangedVariable(string Name, string Value, bool HasOption)
 {
-    public string Option =>
-        Name switch
-        {
-            "time_zone" => "default_time_zone",
-            ['t', 'x', '_', .. var rest] => $"transaction_{rest}",
-            _ => Name,
-        };
+    public string Option => OptionKinds.OptionOf(Name);
 }
 
 /// <summary>MariaDB has no SET PERSIST, so changes made at run time survive a restart only as options.</summary>
@@ -39,9 +33,9 @@ internal sealed record RuntimeOptions(ChangedVariable[] Variables)
     ];
 
     public static readonly Rule VariableResets = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "The restart resets these variables, which were changed at run time: {names}.",
-        "Put them into an option file, or set them again."
+        "Put them into an option file, and restart the server."
     );
 
     /// <summary>A guest's include those that the recipe has kept as they were in an earlier series.</summary>

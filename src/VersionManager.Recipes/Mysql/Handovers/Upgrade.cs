@@ -3,6 +3,8 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Checking;
+using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 
@@ -79,6 +81,7 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
             draft.Lasting.AddRange(adapter.Check(facts.Options, to.Version));
             draft.Findings.AddRange(CheckStart(FindUnread(facts, plan), facts.Arguments, adapter, plan.To));
         }
+        draft.Findings.AddRange(CheckCopy(facts, to));
         draft.CheckUnit(facts.Unit, Programs, from.File);
         draft.CheckFiles(OptionFiles.Find(facts.Arguments, command: "").Select(file => file.Path));
         draft.DescribeEnd(keepsUnit: to.IsOfSuite || UnitProgram.Observe(facts.Unit, Programs).CanRun(to.File));
@@ -88,6 +91,28 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
             new Dictionary<string, string> { ["my.cnf"] = options },
             ImportRules.OtherPortsClose
         );
+    }
+
+    // What the switch would refuse only after the import's restart.
+    private Finding[] CheckCopy(ImportFacts facts, ServerProgram to)
+    {
+        HostServer server = facts.Server;
+        var client = HostClient.Administrator(hook, server.Client, server.Socket);
+        string[] folders = [HostServer.ProgramsOf(to.File), server.Programs];
+        bool isLogical =
+            to.Version.Major < facts.Version.Major
+            || Options.CopyMethod.Text(hook) == "logical"
+            || !(to.IsOfSuite || folders.Any(folder => HostFiles.CanExecute($"{folder}/mariadb-backup")));
+        return
+        [
+            .. server.Dialect == Dialect.MariaDb && isLogical ? InvokerViews.CheckDump(query => client.Rows(query)) : [],
+            .. UnloggedWrites.Check(hook, client.Column),
+            .. BackupFacts.CheckJob(facts.Version, to.Version, facts.HasBackupJob),
+            .. from issue in KnownIssues.Between(facts.Version, to.Version, isForward: true)
+            where issue.Probe.Rule is { Severity: Severity.Refusal } or { Harm: not Harm.None }
+            from finding in issue.Probe.Rule.IfAny(client.Column(issue.Probe.Query), issue.Version)
+            select finding,
+        ];
     }
 
     private static string ReadBanner(string program) => Host.Command(program, "--no-defaults", "--version").TryText() ?? "";

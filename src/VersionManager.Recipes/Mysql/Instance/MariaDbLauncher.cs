@@ -116,10 +116,23 @@ internal sealed class MariaDbLauncher(Options options) : Launcher(options)
         return MariaDbStart.SeriesOf(data) != Series;
     }
 
-    private void Upgrade(Server server) =>
-        Options
-            .Program("mariadb-upgrade", "--no-defaults", $"--user={Server.Account}", $"--socket={server.Address}")
-            .With("--force", "--silent", "--skip-write-binlog", "--skip-ssl", $"--tmpdir={State["tmp"]}")
-            .WithVariable("MYSQL_PWD", server.Password)
-            .Run();
+    // A whole mariadb-upgrade opens every view, which can run a user's function as this account. mariadb-check opens none. It
+    // comes first, because mariadb-upgrade records the new version.
+    private void Upgrade(Server server)
+    {
+        bool avoidsViews;
+        using (Session session = server.Open())
+            avoidsViews = session.Column(InvokerViews.AnyFunction) is not [];
+        if (avoidsViews)
+            Run("mariadb-check", "--all-databases", "--skip-database=mysql", "--check-upgrade", "--auto-repair");
+        string[] scope = avoidsViews ? ["--upgrade-system-tables"] : [];
+        Run("mariadb-upgrade", ["--force", $"--tmpdir={State["tmp"]}", .. scope]);
+
+        void Run(string program, params string[] arguments) =>
+            Options
+                .Program(program, "--no-defaults", $"--user={Server.Account}", $"--socket={server.Address}")
+                .With(["--silent", "--skip-write-binlog", "--skip-ssl", .. arguments])
+                .WithVariable("MYSQL_PWD", server.Password)
+                .Run();
+    }
 }

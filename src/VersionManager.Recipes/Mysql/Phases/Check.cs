@@ -74,8 +74,6 @@ internal sealed class Check(ServerPair servers)
             SwitchFacts.CheckResponse(servers.Cutover.To, servers.TargetServer.IsFrozen()).Require();
         servers.RepairAccounts();
         StartRules.CheckKinds(servers.Source.Dialect, servers.Target.Dialect).Require();
-        // At once, so that it precedes every query that opens a view.
-        hook.Report(InvokerViews.Check(InvokerViews.FindFunctions(servers.Source)));
         SwitchFacts facts = Inspect(history);
         List<Finding> findings = [.. facts.Check()];
         if (findings.Exists(PreventsOtherChecks))
@@ -84,6 +82,8 @@ internal sealed class Check(ServerPair servers)
         // This reads all such columns. In a follower, the comparison finds the value, and the driver then decides again.
         if (copy.Method != CopyMethod.Followed)
             findings.AddRange(LateTimestamps.Check(servers.Target.Name, LateTimestamps.Find(servers)));
+        if (servers.Cutover.IsForward)
+            findings.AddRange(UnloggedWrites.Check(hook, query => servers.Source.Column(query)));
         hook.Report(Clients());
         return new(history.Copied ?? copy.Method, [.. copy.Describe(), .. findings, .. copy.Check()]);
     }
@@ -100,6 +100,8 @@ internal sealed class Check(ServerPair servers)
             return setback.Reason;
         if (Options.FullCopy.Text(servers.Hook) == "yes")
             return "MYSQL_FULL_COPY is set.";
+        if (UnloggedWrites.FindPrograms(servers.Hook, query => servers.Source.Column(query)) is [_, ..] programs)
+            return $"Replication can have missed the writes of {Names.List(programs)}, because of sql_log_bin.";
         return Precopy.FindReasonToCopy(servers) ?? Ledger.Load(servers).DescribeDifferences();
     }
 

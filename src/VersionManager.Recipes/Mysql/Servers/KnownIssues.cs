@@ -55,7 +55,7 @@ internal static class KnownIssues
         "Add a primary key to: {tables}. See " + $"{Percona}/8.0.41-32.html"
     );
     public static readonly Rule InstantColumnCorruption = Rule.Warning(
-        Harm.None,
+        Harm.Loss,
         "MySQL {version} can corrupt tables that got a column instantly before 8.0.29.",
         $"{Rebuild} See {Percona}/8.0.32-24.html"
     );

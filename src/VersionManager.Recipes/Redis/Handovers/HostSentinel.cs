@@ -19,12 +19,14 @@ internal sealed record HostSentinel(int Id, string User, string? Unit, string? C
     );
     public static readonly Rule SentinelOfOtherUser = Rule.Refusal("{unit} must run as {user}, like the server.");
     public static readonly Rule SentinelNotImported = Rule.Warning(
-        Harm.None,
-        "Sentinel runs on other hosts, and fails over if a pause exceeds its down-after time."
+        Harm.Loss,
+        "Sentinel runs on other hosts. If a pause exceeds its down-after time, it fails over, and writes can be lost.",
+        "Stop those Sentinels meanwhile, or give this host one."
     );
     public static readonly Rule SentinelConfined = Rule.Warning(
-        Harm.None,
-        "Sentinel loses its Unix socket, and its scripts run in the guest, where they cannot change the host."
+        Harm.WrongResult,
+        "Sentinel loses its Unix socket, and its scripts run in the guest, where they cannot change the host.",
+        "Remove those lines from its configuration, and restart it."
     );
 
     private IEnumerable<List<string>> Lines =>

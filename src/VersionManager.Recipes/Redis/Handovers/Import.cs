@@ -16,9 +16,9 @@ internal sealed class Import(Hook hook) : IImport
     );
 
     public static readonly Rule GroupLosesFiles = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "New data files are closed to the server's group, which has {members}.",
-        "Their backup jobs must run as {user} or root."
+        "They keep the socket, but their backup jobs must run as {user} or root."
     );
 
     /// <summary>Debian's unit lets the group read snapshots. The entry is that group's line of /etc/group.</summary>

@@ -78,8 +78,9 @@ internal sealed partial record ImportFacts(
         "{path} exists, so a snapshot stays there, and its keys return after a crash."
     );
     public static readonly Rule KilledWhileSaving = Rule.Warning(
-        Harm.None,
-        "systemd kills the server if saving takes longer than the TimeoutStopSec of {unit}."
+        Harm.Loss,
+        "Saving the data may take longer than the TimeoutStopSec of {unit}, after which systemd kills the server.",
+        "Set TimeoutStopSec=infinity in a drop-in of that unit."
     );
 
     public Service Service => Unsaved.Service;
@@ -168,6 +169,10 @@ internal sealed partial record ImportFacts(
     [GeneratedRegex("""^(\S*(pass|auth|secret)|rename-command\s+\S+)\s+["']?[^"']""")]
     private static partial Regex Secret();
 
+    // As systemd prints one below an hour.
+    [GeneratedRegex(@"^(?=\d)(?:(\d+)min ?)?(?:(\d+)(?:\.\d+)?s ?)?(?:[\d.]+[mu]s)?$")]
+    private static partial Regex ShortTimespan();
+
     // The recipe declares this user itself, so that REDIS_PASSWORD can change it.
     private bool IsImplied(string line) =>
         User == "default" && line.Replace(" sanitize-payload", "") == $"user {DeclaredUsers.Unrestricted(User, Password)}";
@@ -232,7 +237,13 @@ internal sealed partial record ImportFacts(
             yield return Finding.Note("The server has no persistence, so each stop saves a snapshot for the next start.");
         if (Server.IsVolatile && Existing.Contains(Server.Snapshot))
             yield return SnapshotStays.Of($"{Service.Data}/{Server.Snapshot}");
-        if (StopTimeout is not (null or "infinity"))
+        // Pessimistic (10 MB per second). An append-only file has every write before the snapshot begins.
+        if (Server["appendonly"] != "yes" && Server.Info.Number("used_memory_dataset") / 1e7 > StopSeconds())
             yield return KilledWhileSaving.Of(Service.Unit);
     }
+
+    private double StopSeconds() =>
+        ShortTimespan().Match(StopTimeout ?? "") is { Success: true, Groups: [_, var minutes, var seconds] }
+            ? (Words.Number($"0{minutes}") * 60) + Words.Number($"0{seconds}")
+            : double.MaxValue;
 }

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 
@@ -46,7 +47,7 @@ internal sealed partial class SettingAdapter(IReadOnlySet<string> removed)
         {
             if (Renamed.TryGetValue(name, out string? other))
                 yield return Finding.Note($"The setting {name} becomes {other}.");
-            else if (Protective().IsMatch(name))
+            else if (SettingNames.Protective().IsMatch(name))
                 yield return UpgradeDraft.ProtectiveSettingMissing.Of(to, name);
             else
                 yield return Finding.Note($"The setting {name} is dropped.");
@@ -55,7 +56,4 @@ internal sealed partial class SettingAdapter(IReadOnlySet<string> removed)
 
     [GeneratedRegex(@"^[ \t]*[A-Za-z0-9_-]+(?=[ \t])", RegexOptions.Multiline)]
     private static partial Regex Name();
-
-    [GeneratedRegex("^(tls-|acl|append|aof-|enable-|min-replicas|unixsocket|shutdown-)|auth|pass|fsync")]
-    private static partial Regex Protective();
 }

@@ -2,6 +2,8 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Redis.Phases;
+using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Handovers;
@@ -22,6 +24,13 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
         string? file,
         Version to
     ) => IncludedSettingMissing.When(adapter.Check(config, to).Except(adapter.Check(HostConfig.Parse(text), to)).Any(), file, to);
+
+    /// <summary>What the switch would refuse only after the import's restart.</summary>
+    public static IEnumerable<Finding> CheckSwitch(HostConfig config, bool verifies) =>
+        MethodCheck.CopyNotCompared.When(
+            verifies && config.Named("rename-command").Any(line => Words.Split(line.ToUpperInvariant()) is [_, "SCAN", not "SCAN"]),
+            "rename-command hides SCAN"
+        );
 
     public DatabaseUpgradePlan Plan(ServerSearch search, Func<HostPlan> discover)
     {
@@ -54,7 +63,7 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
         foreach (ImportFacts server in servers)
         {
             draft.CheckUnit(server.Service.Unit, Service.UnitPrograms, from.File);
-
+            draft.Findings.AddRange(CheckSwitch(server.Unsaved.Config, Variables.Verify.Text(hook) != "off"));
             draft.CheckFiles([
                 server.Service.Config,
                 server.Unsaved.Config.PathOf("aclfile", server.Service.Data),
@@ -65,7 +74,8 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
         return draft.Complete(
             import,
             Variables.Bin.Name,
-            import.Files!.ToDictionary(file => file.Key, file => adapter.Adapt(file.Value))
+            import.Files!.ToDictionary(file => file.Key, file => adapter.Adapt(file.Value)),
+            Import.GroupLosesFiles
         );
     }
 

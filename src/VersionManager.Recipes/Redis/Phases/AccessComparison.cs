@@ -56,7 +56,7 @@ internal sealed record AccessComparison(
         "Hide it there too, or state 'rename-command {command} {command}'."
     );
     public static readonly Rule TargetLosesTransactions = Rule.Refusal(Loses, DeclaredUsers.BarDefault);
-    public static readonly Rule BothLoseTransactions = Rule.Warning(Harm.None, Loses, DeclaredUsers.BarDefault);
+    public static readonly Rule BothLoseTransactions = Rule.Warning(Harm.Loss, Loses, DeclaredUsers.BarDefault);
     public static readonly Rule PlainPortOpens = Rule.Warning(Harm.None, "Clients can connect to {target} without TLS.");
     public static readonly Rule UserChanges = Rule.Warning(
         Harm.None,
@@ -67,7 +67,7 @@ internal sealed record AccessComparison(
         "The ACL user '{user}' differs in {target}, and becomes as in {source}."
     );
     public static readonly Rule UserReplacedUntilRestart = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "The ACL user '{user}' becomes as in {source}.",
         "If the release of {target} declares that user, its next restart restores the earlier password and rules."
     );

@@ -16,6 +16,9 @@ internal sealed record KnownBug(Version First, Version Fixed, bool? IsLogical, s
 
     /// <summary>Whether the versions are the target's, and not the source's.</summary>
     public bool IsOfTarget { get; init; }
+
+    /// <summary>Otherwise it causes a crash, or changes only a statistic or the moment at which a key expires.</summary>
+    public bool ChangesData { get; init; }
 }
 
 /// <summary>docs/recipes/redis-verification.md also lists the bugs that the verifier does find.</summary>
@@ -25,6 +28,11 @@ internal static class KnownBugs
         Harm.None,
         "A known bug affects {server}.",
         "{effect} See https://github.com/{repository}/pull/{number}"
+    );
+    public static readonly Rule ServerBugChangesData = Rule.Warning(
+        Harm.WrongResult,
+        "A known bug of {server} can change data.",
+        ServerBug.Remedy
     );
 
     private static readonly KnownBug[] All =
@@ -45,7 +53,10 @@ internal static class KnownBugs
             "xadd",
             "The copy forgets the ids of XADD IDMP, so a retried XADD adds a duplicate. Upgrade to 8.6.2 first.",
             14794
-        ),
+        )
+        {
+            ChangesData = true,
+        },
         new(
             new(6, 0, 0),
             new(8, 10, 0),
@@ -56,6 +67,7 @@ internal static class KnownBugs
         )
         {
             Repository = "RedisTimeSeries/RedisTimeSeries",
+            ChangesData = true,
         },
         new(
             new(6, 0, 0),
@@ -67,6 +79,7 @@ internal static class KnownBugs
         )
         {
             Repository = "RedisBloom/RedisBloom",
+            ChangesData = true,
         },
         new(new(8, 2, 0), new(8, 2, 1), null, "xadd", "XADD and XTRIM can crash it after it loads a snapshot. Use 8.2.1.", 14276)
         {
@@ -88,5 +101,5 @@ internal static class KnownBugs
 
     public static IEnumerable<Finding> Check(CheckedServer server, bool isLogical, string statistics, bool isTarget) =>
         Find(server.Info, isLogical, statistics, isTarget)
-            .Select(bug => ServerBug.Of(server.Label, bug.Effect, bug.Repository, bug.Source));
+            .Select(bug => (bug.ChangesData ? ServerBugChangesData : ServerBug).Of(server.Label, bug.Effect, bug.Repository, bug.Source));
 }

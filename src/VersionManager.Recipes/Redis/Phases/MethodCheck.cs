@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -27,6 +28,11 @@ internal sealed record MethodCheck(CheckedServer Source, CheckedServer Target, b
     public static readonly Rule OnlyCountsCompared = Rule.Warning(
         Harm.None,
         "Only the key counts of the copy will be compared, because {reason}."
+    );
+    public static readonly Rule CopyNotCompared = Rule.Warning(
+        Harm.WrongResult,
+        "The keys of the copy cannot be compared, because {reason}.",
+        "Allow SCAN for the hooks' user, and restrict it with ACLs instead of rename-command."
     );
 
     /// <summary>These checks do not depend on the keys.</summary>
@@ -70,7 +76,7 @@ internal sealed record MethodCheck(CheckedServer Source, CheckedServer Target, b
     /// <summary>Names what the verifier will miss, given its obstacle and the source's command statistics.</summary>
     public IEnumerable<Finding> CheckComparison(string? obstacle, string statistics) =>
         [
-            .. obstacle is null ? [] : new[] { OnlyCountsCompared.Of(obstacle) },
+            .. (obstacle == Keyspace.TurnedOff ? OnlyCountsCompared : CopyNotCompared).When(obstacle is not null, obstacle),
             .. KnownBugs.Check(Source, IsLogical, statistics, isTarget: false),
             .. KnownBugs.Check(Target, IsLogical, statistics, isTarget: true),
         ];

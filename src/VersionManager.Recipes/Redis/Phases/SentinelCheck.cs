@@ -13,9 +13,9 @@ internal sealed class SentinelCheck(string state)
         "Keep that password."
     );
     public static readonly Rule ExternalSentinel = Rule.Warning(
-        Harm.None,
-        "Sentinel runs on other hosts.",
-        $"Keep {FrontEnd.Current.PauseOption} below its down-after-milliseconds."
+        Harm.Loss,
+        "Sentinel runs on other hosts. If the pause exceeds its down-after time, it fails over, and writes can be lost.",
+        $"Stop those Sentinels meanwhile, or keep {FrontEnd.Current.PauseOption} below their down-after-milliseconds."
     );
     public static readonly Rule SentinelLineIgnored = Rule.Warning(
         Harm.None,
@@ -32,7 +32,8 @@ internal sealed class SentinelCheck(string state)
     /// <param name="isMonitored">Whether any Sentinel is connected to the source.</param>
     public IEnumerable<Finding> Check(AccessComparison access, string seed, bool isMonitored) =>
         state.Length > 0 ? [.. CheckLogin(access), .. CompareWith(seed)]
-        : isMonitored ? [ExternalSentinel.Of()]
+        : isMonitored && access.Settings.IsUpgrade ? [ExternalSentinel.Of()]
+        : isMonitored ? [Finding.Fact(PlanTopic.Pause, "Sentinel on other hosts fails over after its down-after time.")]
         : [];
 
     // Each starts with the setting's name. Sentinel rewrites its primary's address, and its users' rules.

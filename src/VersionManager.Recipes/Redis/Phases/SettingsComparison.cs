@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -18,6 +19,11 @@ internal sealed partial class SettingsComparison(SettingsFacts settings, string 
     public static readonly Rule SettingDropped = Rule.Warning(
         Harm.None,
         "{setting} {old} is dropped, because {target} has no such setting."
+    );
+    public static readonly Rule ProtectiveSettingDropped = Rule.Warning(
+        Harm.Access,
+        "{setting} {old} affects access or durability, but {target} has no such setting.",
+        "If the server can do without it, restart the active version without it."
     );
     public static readonly Rule SettingCopied = Rule.Fact(
         PlanTopic.Copy,
@@ -48,7 +54,10 @@ internal sealed partial class SettingsComparison(SettingsFacts settings, string 
         (ServerSettings before, ServerSettings after) = (settings.Before, settings.After);
         string old = Show(name, before.Values[name]);
         if (!after.Values.TryGetValue(name, out string? value))
-            return before.WasChanged(name) || before.Stated.ContainsKey(name) ? SettingDropped.Of(name, old, target) : null;
+        {
+            Rule rule = settings.IsUpgrade && SettingNames.Protective().IsMatch(name) ? ProtectiveSettingDropped : SettingDropped;
+            return before.WasChanged(name) || before.Stated.ContainsKey(name) ? rule.Of(name, old, target) : null;
+        }
         if (value == before.Values[name])
             return null;
         string next = Show(name, value);

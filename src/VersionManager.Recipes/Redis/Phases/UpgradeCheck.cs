@@ -36,10 +36,11 @@ internal sealed record UpgradeCheck(
         "With different users, a rollback has the limits of an earlier recipe.",
         SameUser
     );
-    public static readonly Rule NoRollback = Rule.Warning(Harm.None, "Going back with the data will be refused: {reason}");
+    public static readonly Rule NoRollback = Rule.Warning(Harm.Loss, "Going back with the data will be refused: {reason}");
     public static readonly Rule NeverLocked = Rule.Warning(
-        Harm.None,
-        "The release has an activate hook of its own, so {target} accepts writes while it is not active."
+        Harm.Loss,
+        "The release has an activate hook of its own, so {target} accepts writes while it is not active.",
+        "A switch would discard them. Use the recipe's hook."
     );
 
     public static UpgradeCheck Observe(Options options)

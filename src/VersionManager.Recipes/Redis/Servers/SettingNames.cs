@@ -12,4 +12,8 @@ internal static partial class SettingNames
             + "|cluster-enabled)$"
     )]
     public static partial Regex Ignored();
+
+    /// <summary>Those that affect access or durability.</summary>
+    [GeneratedRegex("^(tls-|acl|append|aof-|enable-|min-replicas|unixsocket|shutdown-)|auth|pass|fsync")]
+    public static partial Regex Protective();
 }

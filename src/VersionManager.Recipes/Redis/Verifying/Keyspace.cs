@@ -9,6 +9,9 @@ namespace VersionManager.Recipes.Redis.Verifying;
 /// <summary>What the verifier asks both servers beyond single keys.</summary>
 internal sealed class Keyspace(ServerPair servers) : IDisposable
 {
+    /// <summary>The obstacle that the operator has asked for.</summary>
+    public const string TurnedOff = "REDIS_VERIFY is off";
+
     private const long AllowancePerMillisecond = 25;
 
     private readonly Server _source = servers.Source;
@@ -31,7 +34,7 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
 
     /// <summary>Null if all keys can be compared, otherwise the reason.</summary>
     public static string? FindObstacle(ServerPair servers) =>
-        Variables.Verify.Text(servers.Hook) == "off" ? "REDIS_VERIFY is off"
+        Variables.Verify.Text(servers.Hook) == "off" ? TurnedOff
         : new[] { servers.Source, servers.Target }.FirstOrDefault(server => !server.Try("SCAN", "0", "COUNT", "1").IsOk)
             is Server refusing
             ? $"{refusing.Label} refuses SCAN"

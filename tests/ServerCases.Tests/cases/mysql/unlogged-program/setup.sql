@@ -1,0 +1,1 @@
+CREATE PROCEDURE quiet() SET sql_log_bin = 0;
