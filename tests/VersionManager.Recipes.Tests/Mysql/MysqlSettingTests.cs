@@ -1,5 +1,7 @@
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql;
 using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Handovers;
 using VersionManager.Recipes.Mysql.Instance;
 using static VersionManager.Recipes.Tests.MysqlFixtures;
 
@@ -62,6 +64,26 @@ public sealed class MysqlSettingTests
         Variables target = Start(Upgrade.Target, after) with { Stated = Set(Upgrade.Target.Stated, isStated ? after : "") };
 
         Assert.Equal(ids, new SettingFacts(source, target, isForward).Check([]).Ids());
+    }
+
+    [Theory]
+    [InlineData("no", "UnloggedProgram LogTableNotCopied")]
+    [InlineData("yes", "LogTableNotCopied")]
+    public void UnloggedPrograms_AreIgnoredOnRequest(string ignores, string ids)
+    {
+        var hook = new Hook(new Dictionary<string, string> { ["MYSQL_IGNORE_UNLOGGED"] = ignores }, TextWriter.Null);
+
+        Assert.Equal(ids, UnloggedWrites.Check(hook, _ => ["found"]).Ids());
+    }
+
+    [Fact]
+    public void GtidsNotAdopted_DoesNotStopTheReplica()
+    {
+        var output = new StringWriter();
+
+        new Hook(new Dictionary<string, string>(), output).Report([GtidAdoption.GtidsNotAdopted.Of("It failed.")]);
+
+        Assert.StartsWith("warning: This replica has not changed", $"{output}");
     }
 
     [Fact]
