@@ -31,7 +31,9 @@ public sealed class EtcdV2Tests : IAsyncLifetime
     {
         await RequestAsync("POST", "keys/_queue", "value=1");
         await Source.RunAsync(["sh", "-c", "for i in $(seq 40); do curl -sf '127.0.0.1:2379/v2/keys/?quorum=true'; done"]);
-        await Wait.UntilAsync(() => Directory.GetFiles(Source.Node.StateFolder("1.0"), "*.snap", SearchOption.AllDirectories) is not []);
+        await Wait.UntilAsync(() =>
+            Directory.GetFiles(Source.Node.StateFolder("1.0"), "*.snap", SearchOption.AllDirectories) is not []
+        );
         // The server purges old segments of its log, but only after hundreds of megabytes.
         await Source.RunAsync(["sh", "-c", "cd $VM_STATE/member/wal && for f in *.wal; do mv $f $f.purged; done"]);
 

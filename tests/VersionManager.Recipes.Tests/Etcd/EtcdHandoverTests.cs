@@ -133,7 +133,10 @@ public sealed class EtcdHandoverTests
         Assert.Equal("", facts.DecideReturn().Findings.Ids());
         Finding changed = (facts with { Member = With("CORS=a") }).DecideReturn().Findings[^1];
         Assert.EndsWith("ETCD_CORS ETCD_HEARTBEAT_INTERVAL ETCD_NAME. [SettingsRevert]", $"{changed}");
-        Assert.Contains("ProtectionReverts", (facts with { Member = With("CLIENT_CERT_AUTH=true") }).DecideReturn().Findings.Ids());
+        Assert.Contains(
+            "ProtectionReverts",
+            (facts with { Member = With("CLIENT_CERT_AUTH=true") }).DecideReturn().Findings.Ids()
+        );
         Assert.Equal("SettingsRevert", (facts with { Member = With("AUTH_TOKEN=simple") }).DecideReturn().Findings.Ids());
     }
 

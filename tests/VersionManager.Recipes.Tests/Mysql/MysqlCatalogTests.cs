@@ -54,7 +54,12 @@ public sealed class MysqlCatalogTests
     [InlineData("app@%", "app@%", "CodeRunsAsSuperuser:app", "")]
     public void Dump_InvokerFunctionInAView_NeedsConsentForEachAuthor(string function, string view, string given, string missing)
     {
-        Finding[] findings = InvokerViews.Check([["app.g", function, view]], ["root@localhost"]);
+        Finding[] findings = InvokerViews.Check(
+            [
+                ["app.g", function, view],
+            ],
+            ["root@localhost"]
+        );
 
         Assert.Equal(missing, string.Join(' ', Consent.Parse(given).Judge(findings).SelectMany(finding => finding.AcceptWith)));
     }

@@ -57,7 +57,8 @@ internal static class KnownBugs
         }
     }
 
-    private static Version? Parse(string text) => Version.TryParse(text.Split('-', '+')[0], out Version? version) ? version : null;
+    private static Version? Parse(string text) =>
+        Version.TryParse(text.Split('-', '+')[0], out Version? version) ? version : null;
 
     private sealed record Bug(string Since, string Fixes, When Condition, string Effect, int PullRequest, bool IsCommon = false)
     {

@@ -84,8 +84,7 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
     }
 
     // A value that a release states is asked for, and so are the older release's on the way back.
-    private bool IsOmitted(string name) =>
-        IsForward && Source.States(name) && !Target.States(name);
+    private bool IsOmitted(string name) => IsForward && Source.States(name) && !Target.States(name);
 
     private Rule? FindHarm(string name)
     {

@@ -211,6 +211,8 @@ internal sealed class Export : IExport
         );
 
         string NameZone(string day) =>
-            Host.Run("env", [.. service.Zone is null ? [] : new[] { $"TZ={service.Zone}" }, "date", "-d", day, "+%Z"]);
+            (service.Zone ?? _hook["VM_CARRIED_TZ"]) is string zone
+                ? Host.Run("env", $"TZ={zone}", "date", "-d", day, "+%Z")
+                : Host.Run("date", "-d", day, "+%Z");
     }
 }

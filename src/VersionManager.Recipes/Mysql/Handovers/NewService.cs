@@ -94,15 +94,17 @@ internal sealed record NewService(string Name, string Program, HostServer Server
             $"{application} (MySQL)",
             Server.Account,
             Server.Data,
-            [$"ExecStart={Program} --defaults-file={OptionFile}",
-            .. Zone is null ? [] : new[] { $"Environment=TZ={Zone}" },
-            "Restart=on-failure",
-            "TimeoutStopSec=infinity",
-            $"RuntimeDirectory={runtime}",
-            "RuntimeDirectoryPreserve=yes",
-            "LimitNOFILE=65535",
-            "NoNewPrivileges=true",
-            "ProtectSystem=full"]
+            [
+                $"ExecStart={Program} --defaults-file={OptionFile}",
+                .. Zone is null ? [] : new[] { $"Environment=TZ={Zone}" },
+                "Restart=on-failure",
+                "TimeoutStopSec=infinity",
+                $"RuntimeDirectory={runtime}",
+                "RuntimeDirectoryPreserve=yes",
+                "LimitNOFILE=65535",
+                "NoNewPrivileges=true",
+                "ProtectSystem=full",
+            ]
         );
     }
 }

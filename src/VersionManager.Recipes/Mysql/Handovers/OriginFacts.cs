@@ -119,7 +119,9 @@ internal sealed record OriginFacts(
             .ToLines(OfHost, Data)
             .Select(HostOptions.NameIn)
             .Except(HostOptions.ToLines(OfGuest, Data).Concat(Runtime.Lines()).Select(HostOptions.NameIn));
-        ILookup<bool, string> visible = added.ToLookup(name => OptionKinds.AffectsResults(name) || OptionKinds.GuardsAccess(name));
+        ILookup<bool, string> visible = added.ToLookup(name =>
+            OptionKinds.AffectsResults(name) || OptionKinds.GuardsAccess(name)
+        );
         Finding[] changes = [.. HostOptionsChangeResults.IfAny(visible[true]), .. HostOptionsReturn.IfAny(visible[false])];
         foreach (Finding finding in changes.Concat(Runtime.Check()))
             yield return finding;

@@ -36,7 +36,8 @@ internal static class InvokerViews
     private const string InDump =
         $"SELECT CONCAT(db, '.', name), proc.definer, views.definer FROM {Calls} AND views.security_type = 'INVOKER' ORDER BY 1";
 
-    private const string Superusers = "SELECT CONCAT(user, '@', host) FROM mysql.user WHERE super_priv = 'Y' AND insert_priv = 'Y'";
+    private const string Superusers =
+        "SELECT CONCAT(user, '@', host) FROM mysql.user WHERE super_priv = 'Y' AND insert_priv = 'Y'";
 
     public static readonly Rule CodeRunsAsSuperuser = Rule.Warning(
         Harm.Access,

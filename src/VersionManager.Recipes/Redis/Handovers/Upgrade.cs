@@ -28,7 +28,8 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
     /// <summary>What the switch would refuse only after the import's restart.</summary>
     public static IEnumerable<Finding> CheckSwitch(HostConfig config, bool verifies) =>
         MethodCheck.CopyNotCompared.When(
-            verifies && config.Named("rename-command").Any(line => Words.Split(line.ToUpperInvariant()) is [_, "SCAN", not "SCAN"]),
+            verifies
+                && config.Named("rename-command").Any(line => Words.Split(line.ToUpperInvariant()) is [_, "SCAN", not "SCAN"]),
             "rename-command hides SCAN"
         );
 

@@ -101,5 +101,7 @@ internal static class KnownBugs
 
     public static IEnumerable<Finding> Check(CheckedServer server, bool isLogical, string statistics, bool isTarget) =>
         Find(server.Info, isLogical, statistics, isTarget)
-            .Select(bug => (bug.ChangesData ? ServerBugChangesData : ServerBug).Of(server.Label, bug.Effect, bug.Repository, bug.Source));
+            .Select(bug =>
+                (bug.ChangesData ? ServerBugChangesData : ServerBug).Of(server.Label, bug.Effect, bug.Repository, bug.Source)
+            );
 }
