@@ -41,6 +41,7 @@ public sealed class Router : IAsyncDisposable
     private readonly Ip6Flows? _ip6;
     private RouteTable _applied = RouteTable.Empty;
     private HashSet<HeldPort> _held = [];
+    private ScreenedClients? _screened;
     private UdpRouter? _udp;
     private ITimer? _saver;
     private bool _stopped;
@@ -175,6 +176,8 @@ public sealed class Router : IAsyncDisposable
                 await offload.Usage.ReadAsync(_context.Table, cancellation);
             _held = RouteElements.FindHeld(table, _options.NodeAddress);
         }
+        if (table.ScreenedPorts.Count > 0 || table.ScreensEphemeralPorts)
+            _screened ??= new ScreenedClients(_context, () => _offload?.Cache);
         await _hold.PauseAsync(table, cancellation);
         Publish(table);
         _udp?.Follow();
@@ -248,6 +251,7 @@ public sealed class Router : IAsyncDisposable
         if (_saver is not null)
             await _saver.DisposeAsync();
         await _context.Background.DisposeAsync();
+        _screened?.Dispose();
         _offload?.Dispose();
         _ip6?.Dispose();
         _hold.Dispose();

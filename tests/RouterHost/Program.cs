@@ -188,8 +188,8 @@ internal static class Program
         string Read(string name) => File.ReadAllText($"{folder}/{name}.pem");
     }
 
-    // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:loopback][:after-ADDRESS] tcp/7000=App" in any order.
-    // "-" for none. "+App:..." holds its clients.
+    // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:loopback][:after-ADDRESS] tcp/7000=App[:screened]" in any
+    // order. "-" for none. "+App:..." holds its clients.
     private static RouteTable Parse(string text)
     {
         List<RouteApplication> applications = [];
@@ -199,7 +199,7 @@ internal static class Program
         {
             string[] parts = word.TrimStart('+', '!').Split(':', '@', '=');
             if (word.Contains('=', StringComparison.Ordinal))
-                ports.Add(new RoutePort(ManagedPort.Parse(parts[0]), parts[1]));
+                ports.Add(new RoutePort(ManagedPort.Parse(parts[0]), parts[1]) { IsScreened = parts is [_, _, "screened"] });
             else if (word.Contains('@', StringComparison.Ordinal))
                 guests.Add(
                     new RouteGuest(
@@ -232,7 +232,7 @@ internal static class Program
                 );
         }
 
-        return new RouteTable(applications, guests, ports);
+        return new RouteTable(applications, guests, ports) { ScreensEphemeralPorts = ports.Exists(port => port.IsScreened) };
     }
 
     private static Version? Optional(string text) => text == "-" ? null : Version.Parse(text);

@@ -2,6 +2,7 @@ using VersionManager.Contracts.Wire;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Versions.Marks;
 
 namespace VersionManager.ProxyService.Daemon;
@@ -12,17 +13,20 @@ internal sealed class Carrying(
     SyncServer syncs,
     MarkServer tombstones,
     TrafficServer traffic,
+    FirewallWarnings firewall,
     TrafficReconciler reconciler
 ) : IHostedService
 {
     /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartAsync(CancellationToken cancellationToken)
     {
         purposes.Handlers[SyncServer.Purpose] = syncs;
         purposes.Handlers[SyncNotice.Purpose] = syncs;
         purposes.Handlers[MarkMessage.Purpose] = tombstones;
         purposes.Handlers[TrafficMessage.Purpose] = traffic;
-        return reconciler.StartAsync(cancellationToken);
+        // The first route table says which clients meet the host's input rules.
+        await firewall.TryRefreshAsync(cancellationToken);
+        await reconciler.StartAsync(cancellationToken);
     }
 
     /// <inheritdoc/>

@@ -143,6 +143,7 @@ internal static class FeatureServices
             .AddSingleton<NetworkHealth>()
             .AddSingleton<IPeerVersions, PeerVersions>()
             .AddSingleton<PredecessorRoutes>()
+            .AddSingleton<InputScreening>()
             .AddSingleton<RouteTableBuilder>()
             .AddSingleton<RouteGenerations>()
             .AddWith<ListenerSurvey>(parts.Network.Address, parts.RunFolder)

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Firewalls;
 using VersionManager.DataPath.Rules;
 using VersionManager.ProxyService.Hosting;
@@ -8,11 +9,11 @@ using VersionManager.ProxyService.Routes;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Names the host's output rules, and input rules for forwarded clients, that an imported server loses.</summary>
+/// <summary>Finds the host's output rules that an imported server loses, and the forward rules that stop its clients.</summary>
 internal sealed class FirewallBypass(FirewallWarnings warnings, HandoverTable table, ClientPathChoice paths)
 {
     /// <summary>Adds warnings to an import's plan. A port that is open only on loopback stays so in the guest.</summary>
-    /// <exception cref="RefusalException">Rules would stop applying, and the request does not accept that.</exception>
+    /// <exception cref="RefusalException">The request does not accept a finding.</exception>
     public async Task<HostPlan> CheckAsync(
         HandoverRequest request,
         HostPlan plan,
@@ -21,26 +22,16 @@ internal sealed class FirewallBypass(FirewallWarnings warnings, HandoverTable ta
     )
     {
         OtherFirewalls firewalls = await warnings.RefreshAsync(cancellation);
-        List<(string Text, string Remedy)> bypassed = [];
+        List<Finding> findings = [.. firewalls.OutputOf(plan.User ?? "").Findings()];
         if (!paths.HostAccepts(plan))
         {
             IReadOnlySet<ManagedPort> open = ListeningPorts.Find(Environment.ProcessId, [.. ports.Select(ManagedPort.Parse)]);
-            PortRules[] rules = [.. open.Select(firewalls.Of)];
-            plan = rules.Select(FirewallWarnings.DescribeLockout).OfType<string>().Aggregate(plan, Warn);
-            string found = string.Join("; ", rules.Where(port => port.Input is not []));
-            string input = $"The host's firewall restricts {found}. Input rules do not apply to a guest's clients.";
-            if (found != "")
-                bypassed.Add((input, FirewallWarnings.Remedy));
+            findings.AddRange(open.SelectMany(port => firewalls.Of(port).FindLockout()));
         }
-        if (firewalls.OutputOf(plan.User ?? "").ImportWarning is { } output)
-            bypassed.Add((output, OutputRules.Remedy));
-        if (bypassed is [] || request.AcceptsFirewallBypass == true)
-            return bypassed.Select(each => each.Text).Aggregate(plan, Warn);
-        throw new RefusalException(
-            ProblemCode.HandoverBlocked,
-            string.Join(" ", bypassed.Select(each => each.Text)),
-            $"{string.Join(". ", bypassed.Select(each => each.Remedy))}. Then use -AcceptFirewallBypass."
-        );
+        Finding[] judged = Consent.Of(request.Accept).WithFirewallBypass(request.AcceptsFirewallBypass == true).Judge(findings);
+        if (judged.Texts(Severity.Refusal) is [_, ..] refusals)
+            throw new RefusalException(ProblemCode.HandoverBlocked, string.Join(" ", refusals));
+        return judged.Texts(Severity.Warning).Aggregate(plan, Warn);
     }
 
     /// <summary>Warns in an export's plan if only the host's listeners have kept the server to some addresses.</summary>

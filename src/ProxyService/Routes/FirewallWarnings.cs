@@ -9,6 +9,7 @@ using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
+using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Routes;
 
@@ -19,11 +20,12 @@ internal sealed class FirewallWarnings(
     IGuestHost guests,
     PortRegistry ports,
     ReleaseStore store,
-    ClientPathChoice paths
-)
+    ClientPathChoice paths,
+    InputScreening screening,
+    RouteGenerations generations
+) : IDisposable
 {
-    public const string Remedy = "Restrict it at the forward hook too; see 'Host firewalls' in the manual";
-
+    private readonly SemaphoreSlim _reading = new(1, 1);
     private volatile OtherFirewalls _firewalls = OtherFirewalls.None;
 
     /// <summary>For the present guests, under the rules of the last refresh.</summary>
@@ -33,32 +35,49 @@ internal sealed class FirewallWarnings(
     public IEnumerable<string> Obstacles =>
         _firewalls.FindObstacles(
             network.Ip6 is { } ip6 ? [network.Address, ip6.Address] : [network.Address],
-            ports.All.Select(port => port.Managed)
+            ports.All.Where(port => screening.IsExempt(port.Application)).Select(port => port.Managed)
         );
 
-    /// <summary>Null unless the port is open at the input hook and closed to forwarded clients.</summary>
-    public static string? DescribeLockout(PortRules rules) =>
-        rules.Lockout is { } rule
-            ? $"The host's firewall opens {rules.Port}, but a guest's clients are forwarded, and {rule} stops them. "
-                + "Open it at the forward hook too."
-            : null;
-
     /// <exception cref="ToolException">nft failed.</exception>
-    public async Task<OtherFirewalls> RefreshAsync(CancellationToken cancellation) =>
-        _firewalls = await dataPath.ReadFirewallsAsync(cancellation);
+    public async Task<OtherFirewalls> RefreshAsync(CancellationToken cancellation)
+    {
+        // An earlier reading that ends later would reopen a port.
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_reading, cancellation);
+        OtherFirewalls? read = null;
+        try
+        {
+            return _firewalls = read = await dataPath.ReadFirewallsAsync(cancellation);
+        }
+        finally
+        {
+            if (!cancellation.IsCancellationRequested && screening.Update(read))
+                generations.Request();
+        }
+    }
 
-    /// <summary>For a version that is about to get clients, and for its application's pooler.</summary>
-    public async Task<string[]> FindAsync(ReleaseKey target, CancellationToken cancellation)
+    /// <summary>Returns why the rules cannot be read, or null.</summary>
+    public async Task<string?> TryRefreshAsync(CancellationToken cancellation)
     {
         try
         {
             await RefreshAsync(cancellation);
+            return null;
         }
         catch (ToolException error)
         {
-            // The rules only lead to warnings, so they must not stand in the way of a rollback.
-            return [$"The host's firewall was not checked: {error.Message}"];
+            return error.Message;
         }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _reading.Dispose();
+
+    /// <summary>For a version that is about to get clients, and for its application's pooler.</summary>
+    public async Task<string[]> FindAsync(ReleaseKey target, CancellationToken cancellation)
+    {
+        // Unknown rules count as restrictions, so they need not stand in the way of a rollback.
+        if (await TryRefreshAsync(cancellation) is { } failure)
+            return [$"The host's firewall was not checked: {failure}"];
         return
         [
             .. guests.All.Where(guest => KeyOf(guest) == target).SelectMany(Of),
@@ -93,19 +112,22 @@ internal sealed class FirewallWarnings(
             return forward is null
                 ? []
                 : [$"The host accepts the {clients}, so they bypass {forward}. Move it to the input hook."];
-        if (forward is not null)
+        bool isExempt = screening.IsExempt(guest.Application);
+        if (forward is not null && isExempt)
             return
             [
                 $"The {clients} bypass the host's input rules, because a forward rule restricts them: {forward}. "
                     + $"Move it to the input hook, and then run {restart}.",
             ];
-        string remedy = canMove ? $"They apply again after {restart}" : Remedy;
+        string remedy = canMove
+            ? $"They apply again after {restart}"
+            : $"Open the port to those clients, and then delete {screening.FileOf(guest.Application)}";
         return from port in ports.All
             where port.Application == guest.Application
             let rules = _firewalls.Of(port.Managed)
-            let warning = rules.IsBypassed
+            let warning = isExempt && rules.IsBypassed
                 ? $"The {clients} bypass the input rules that restrict {rules}. {remedy}."
-                : DescribeLockout(rules)
+                : rules.FindLockout().FirstOrDefault()?.Message
             where warning is not null && MayServeNetwork(guest, port.Managed)
             select warning;
     }

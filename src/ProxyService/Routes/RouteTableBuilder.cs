@@ -19,7 +19,8 @@ internal sealed class RouteTableBuilder(
     PortRegistry ports,
     PredecessorRoutes predecessors,
     ReleaseStore releases,
-    ShadowTable shadowTable
+    ShadowTable shadowTable,
+    InputScreening screening
 )
 {
     public RouteTable Build(NodeTraffic traffic, IReadOnlyDictionary<string, ListenerState> listeners)
@@ -70,10 +71,13 @@ internal sealed class RouteTableBuilder(
             ],
             [.. routed, .. shadows.Select(shadow => shadow.Guest)],
             [
-                .. managed.Select(port => new RoutePort(port.Managed, port.Application)),
+                .. managed.Select(port => new RoutePort(port.Managed, port.Application) { IsScreened = screening.Screens(port) }),
                 .. shadows.SelectMany(shadow => shadow.Ports),
             ]
-        );
+        )
+        {
+            ScreensEphemeralPorts = screening.ScreensEphemeralPorts,
+        };
     }
 
     private RouteApplication ApplicationOf(string name, VersionView view, TrafficPlan plan, ListenerState? listeners) =>

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Firewalls;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Releases;
@@ -101,8 +102,8 @@ public sealed class ImportAppVersionCommand : HandoverCmdlet
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
-    /// <summary>Imports although rules of the host's firewall stop applying: output rules, and input rules if the service's
-    /// clients are forwarded. Repeat them for guests first.</summary>
+    /// <summary>The same as -Accept FirewallBypass: the host's output rules stop applying. Repeat them for guests
+    /// first.</summary>
     [Parameter]
     public SwitchParameter AcceptFirewallBypass { get; set; }
 
@@ -119,7 +120,7 @@ public sealed class ImportAppVersionCommand : HandoverCmdlet
         )
         {
             Accept = Accept,
-            AcceptsFirewallBypass = AcceptFirewallBypass ? true : null,
+            AcceptsFirewallBypass = AcceptFirewallBypass || Consent.Accepts(FirewallFindings.FirewallBypass) ? true : null,
         };
         string path = SessionState.Path.GetUnresolvedProviderPathFromPSPath(Path ?? ".");
         ReleaseSigner? signer = SigningKey is null

@@ -5,6 +5,7 @@ using System.Security;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
+using VersionManager.Contracts.Firewalls;
 using VersionManager.Fleet;
 using VersionManager.Fleet.DatabaseUpgrades;
 
@@ -104,7 +105,7 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
-    /// <summary>Upgrades although rules of the host's firewall do not apply to the server until the upgrade ends.</summary>
+    /// <summary>The same as -Accept FirewallBypass: the host's output rules lapse until the upgrade ends.</summary>
     [Parameter(ParameterSetName = HostSet)]
     public SwitchParameter AcceptFirewallBypass { get; set; }
 
@@ -118,7 +119,7 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     [ValidateConsent]
     public string[]? Accept { get; set; }
 
-    private protected override Consent Consent => Consent.Of(Accept);
+    private protected override Consent Consent => Consent.Of(Accept).WithFirewallBypass(AcceptFirewallBypass);
 
     private protected override string Activity => "Upgrading a database";
 
@@ -131,7 +132,6 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
         var goal = new UpgradeGoal(To, Unit, Port, KeepRollback)
         {
             MaxPause = MaxPause,
-            AcceptsFirewallBypass = AcceptFirewallBypass,
             SigningKey = FullPathOf(SigningKey),
             Settings = Setting.Cast<DictionaryEntry>().ToDictionary(entry => $"{entry.Key}", ReadSetting),
         };

@@ -58,13 +58,13 @@ public sealed record HandoverRequest(
     /// <summary>How long those gates may wait for their sample after the observation; null for 0.</summary>
     public int? SampleTimeoutSeconds { get; init; }
 
-    /// <summary>Whether an import may go on although input or output rules of the host's firewall stop applying.</summary>
+    /// <summary>The same as <c>FirewallBypass</c> in <c>accept</c>.</summary>
     public bool? AcceptsFirewallBypass { get; init; }
 
     /// <summary>The ids of the harmful findings that the operator accepts, or kinds of harm; null for none.</summary>
     public IReadOnlyList<string>? Accept { get; init; }
 
-    /// <summary>Those of an import's ports at which the release's gateway listens. Input rules still apply to them.</summary>
+    /// <summary>Those of an import's ports at which the release's gateway listens. Their clients are not forwarded.</summary>
     public IReadOnlyList<string>? GatewayPorts { get; init; }
 }
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Contracts.Firewalls;
 
@@ -16,12 +17,8 @@ public sealed partial record OutputRules(IReadOnlyList<string> All, IReadOnlyLis
     /// <summary>What an operator does about them. The forward hook would miss connections that the daemon relays.</summary>
     public const string Remedy = $"Repeat each at the prerouting hook for {FromGuests}; see 'Host firewalls' in the manual";
 
-    /// <summary>Why an import needs a confirmation; null if it does not.</summary>
-    public string? ImportWarning =>
-        All.Count == 0
-            ? null
-            : $"The host's firewall restricts the server's connections with {Restriction.Join(All)}. "
-                + "Output rules do not apply to a guest.";
+    /// <summary>What an import would change.</summary>
+    public Finding[] Findings() => FirewallFindings.FirewallBypass.When(All.Count > 0, Restriction.Join(All));
 
     /// <summary>Reads what <c>nft -s list ruleset</c> prints.</summary>
     /// <param name="ruleset">That text.</param>

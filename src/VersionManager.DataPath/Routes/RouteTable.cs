@@ -50,6 +50,7 @@ public sealed class RouteTable
             .Where(port => Named(port.Application).HasHostListeners && port.Port.Protocol == TransportProtocol.Tcp)
             .Select(port => port.Port)
             .ToHashSet();
+        ScreenedPorts = Ports.Where(port => port.IsScreened).Select(port => port.Port).Except(AcceptedPorts).ToHashSet();
         RoutePort[] holding =
         [
             .. ports.Where(port => Named(port.Application).HoldsClients && !AcceptedPorts.Contains(port.Port)),
@@ -82,6 +83,12 @@ public sealed class RouteTable
 
     /// <summary>The managed ports.</summary>
     public IReadOnlyList<RoutePort> Ports { get; }
+
+    /// <summary>Whether the host's input rules see the clients of guests' ephemeral ports.</summary>
+    public bool ScreensEphemeralPorts { get; init; }
+
+    /// <summary>The ports with <see cref="RoutePort.IsScreened"/> whose clients are forwarded.</summary>
+    internal IReadOnlySet<ManagedPort> ScreenedPorts { get; }
 
     /// <summary>The TCP ports of applications with <see cref="RouteApplication.HasHostListeners"/>.</summary>
     internal IReadOnlySet<ManagedPort> AcceptedPorts { get; }
@@ -263,4 +270,8 @@ public sealed record RouteGuest(
 /// <summary>A managed port and the application that registered it.</summary>
 /// <param name="Port">The port.</param>
 /// <param name="Application">The application's name.</param>
-public sealed record RoutePort(ManagedPort Port, string Application);
+public sealed record RoutePort(ManagedPort Port, string Application)
+{
+    /// <summary>Whether the host's input rules see the first packet of each client from another host.</summary>
+    public bool IsScreened { get; init; }
+}

@@ -9,7 +9,7 @@ namespace VersionManager.DataPath.Rules;
 /// <summary>The commands that let the packets of guests and other nodes pass a table, and open nothing to other hosts.</summary>
 /// <param name="table">The table.</param>
 /// <param name="node">The node's IPv4 address, and then its IPv6 address if guests have one.</param>
-/// <param name="admitsClients">Whether the input hook admits anyone, so that the forward hook may too.</param>
+/// <param name="admitsClients">Whether the forward hook may admit anyone, because the input rules have judged the client.</param>
 internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool admitsClients)
 {
     private const string Links = $"\"{GuestLinkName.Prefix}*\"",
@@ -57,7 +57,7 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
             "firewall-cmd --reload",
         ];
 
-    // A client of a guest is forwarded. Leading it through the rules of 'ufw allow' opens no more than a host's program would.
+    // A client that bypasses the input hook is led through the rules of 'ufw allow', which open no more than for a host's program.
     private string[] OfUfw(string family)
     {
         (string ufw, string toGuest) = ($"ufw{family}", $"-A ufw{family}-before-forward -o {LinksOfIptables} -m conntrack");
@@ -66,7 +66,6 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
         [
             $":{ufw}-user-input - [0:0]",
             $"-A {ufw}-before-forward -i {LinksOfIptables} -j ACCEPT",
-            $"{toGuest} --ctstate NEW -j {ufw}-user-input",
             .. family == ""
                 ? new[]
                 {
@@ -75,6 +74,7 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
                     $"-A {UfwBeforeInput} -i {LinksOfIptables} -j ACCEPT",
                 }
                 : [],
+            $"{toGuest} --ctstate NEW -j {(admitsClients ? "ACCEPT" : $"{ufw}-user-input")}",
         ];
         return
         [

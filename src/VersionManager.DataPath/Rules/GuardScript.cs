@@ -51,6 +51,7 @@ internal static class GuardScript
                 # What guests send to other hosts, on its way to the daemon.
                 meta mark {{PacketMarks.Divert}} accept
                 meta mark {{PacketMarks.Admitted}} accept
+                {{ScreenScript.IsScreened}} accept
                 # Of a program that holds the port at one of the host's addresses.
                 socket wildcard 0 accept
                 meta l4proto . th dport @served drop

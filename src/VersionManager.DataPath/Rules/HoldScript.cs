@@ -75,6 +75,7 @@ internal static class HoldScript
               # Packets that were on their way while the rules changed. Over IPv6 the relay listens at these ports.
               chain untranslated {
                 type filter hook input priority raw
+                {{ScreenScript.IsScreened}} accept
                 meta nfproto ipv4 {{Port}} @{{Holding}} goto hold
               }
               chain hold {

@@ -28,6 +28,9 @@ internal sealed record Ip6Guest(
     /// <inheritdoc cref="RouteApplication.HasHostListeners"/>
     public bool HasHostListeners { get; init; }
 
+    /// <summary>Its ports whose clients meet the host's input rules.</summary>
+    public IReadOnlyList<ManagedPort> ScreenedPorts { get; init; } = [];
+
     /// <summary>What packets to its managed ports match; see <see cref="RuleText.Match"/>.</summary>
     public IEnumerable<string> To(TransportProtocol? only = null) => RuleText.Match("dport", Ports, only);
 
@@ -60,6 +63,7 @@ internal sealed record Ip6Guest(
             )
             {
                 HasHostListeners = only.guest.ApplicationEntry.HasHostListeners,
+                ScreenedPorts = [.. only.ports.Where(table.ScreenedPorts.Contains)],
             },
         ];
 }

@@ -100,6 +100,7 @@ internal static class Ip6RuleScript
                 timeout 3m
               }
               {{UnversionedPackets.Declarations}}
+              {{ScreenScript.Declarations(options, "ip6")}}
 
               # As for IPv4, a guest is not behind a router: see the divert chain there.
               chain label {
@@ -153,6 +154,7 @@ internal static class Ip6RuleScript
                 fib daddr type != local accept
                 # A program of the host that has the port at one address keeps it there.
                 socket wildcard 0 accept
+                {{string.Join('\n', Screen(guests))}}
                 {{CanaryScript.Rules(guests)}}
                 meta l4proto { tcp, udp } dnat to meta l4proto . th dport map @defaults
               }
@@ -245,6 +247,7 @@ internal static class Ip6RuleScript
                 iifname "lo" accept
                 # To the host's own programs: the kernel may choose any port for what they open.
                 ct direction reply accept
+                {{ScreenScript.IsScreened}} accept
                 socket wildcard 0 accept
                 {{string.Join('\n', guests.SelectMany(DropClients))}}
               }
@@ -269,6 +272,10 @@ internal static class Ip6RuleScript
     /// <summary>Removes an address from a set, whether it is there or not.</summary>
     public static string Remove(string set, IPAddress address) =>
         Add(set, address) + $"delete element ip6 {Table} {set} {{ {address} }}\n";
+
+    private static IEnumerable<string> Screen(IReadOnlyList<Ip6Guest> guests) =>
+        from ports in RuleText.Match("dport", guests.SelectMany(guest => guest.ScreenedPorts).Distinct())
+        select $"{ports} jump {ScreenScript.Chain}";
 
     private static IEnumerable<string> DropClients(Ip6Guest guest)
     {

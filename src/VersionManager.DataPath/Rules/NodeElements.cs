@@ -38,7 +38,13 @@ internal sealed record NodeElements(
     /// <summary>The ports at which the host accepts clients for a guest.</summary>
     public IReadOnlySet<RulePort> Accepted { get; init; } = FrozenSet<RulePort>.Empty;
 
-    /// <summary>The guests whose connections to those ports are forwarded all the same.</summary>
+    /// <summary>The other ports whose clients meet the host's input rules.</summary>
+    public IReadOnlySet<RulePort> Screened { get; init; } = FrozenSet<RulePort>.Empty;
+
+    /// <summary>The protocols whose clients meet them at a guest's ephemeral ports.</summary>
+    public IReadOnlySet<RuleProtocol> ScreenedEphemeral { get; init; } = FrozenSet<RuleProtocol>.Empty;
+
+    /// <summary>The guests whose connections to the accepted ports are forwarded all the same.</summary>
     public IReadOnlySet<RuleAddress> Forwarded { get; init; } = FrozenSet<RuleAddress>.Empty;
 
     /// <summary>The rules of <see cref="CanaryScript.Chain"/>.</summary>
@@ -63,6 +69,8 @@ internal sealed record NodeElements(
         [
             new RuleSet<HeldPort>("held", Held),
             new RuleSet<RulePort>("accepted", Accepted),
+            new RuleSet<RulePort>("screened", Screened),
+            new RuleSet<RuleProtocol>("screened_ephemeral", ScreenedEphemeral),
             new RuleSet<RuleAddress>("forwarded", Forwarded),
             new RuleSet<DefaultGuest>("defaults", Defaults),
             new RuleSet<GuestPredecessor>("predecessors", Predecessors),

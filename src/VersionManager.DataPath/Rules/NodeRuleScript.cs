@@ -78,6 +78,15 @@ internal static class NodeRuleScript
                 type inet_proto . inet_service
                 {{Initial(elements.Accepted)}}
               }
+              # The ports whose clients meet the host's input rules, and the protocols whose ephemeral ports do.
+              set screened {
+                type inet_proto . inet_service
+                {{Initial(elements.Screened)}}
+              }
+              set screened_ephemeral {
+                type inet_proto
+                {{Initial(elements.ScreenedEphemeral)}}
+              }
               # Poolers, to which the host's input rules must not apply, and shadows, which must not count as local clients.
               set forwarded {
                 type ipv4_addr
@@ -121,6 +130,7 @@ internal static class NodeRuleScript
               {{OffloadRuleScript.Sets(elements.Offload)}}
               {{UnversionedPackets.Declarations}}
               {{CachedClients.Declarations}}
+              {{ScreenScript.Declarations(options, "ip")}}
 
               # The node's routing takes one off the time to live, as if a guest were behind a router. But neighbours send 1, or
               # heed only 255 (RFC 5082).
@@ -223,6 +233,7 @@ internal static class NodeRuleScript
                 # The node is one at each of the host's addresses, and so is the application.
                 ip daddr != {{options.NodeAddress}} meta l4proto { tcp, udp } th dport {{options.OverlayPort}} dnat ip to {{options.NodeAddress}}
                 ip saddr @{{OffloadRuleScript.Subscribers}} jump from_peer
+                meta l4proto . th dport @screened ip daddr . meta l4proto . th dport != @held jump {{ScreenScript.Chain}}
                 goto to_default
               }
               # After the rules of other programs, such as those for the ports that containers publish.
@@ -235,6 +246,7 @@ internal static class NodeRuleScript
                 meta l4proto . th dport @registered accept
                 # A program of the host has the port.
                 socket transparent 0 accept
+                meta l4proto @screened_ephemeral jump {{ScreenScript.Chain}}
                 dnat ip to ip saddr map @clients
               }
               chain native {

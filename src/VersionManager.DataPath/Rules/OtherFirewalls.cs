@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Firewalls;
 using VersionManager.Kernel.Tools;
 using VersionManager.Kernel.Users;
@@ -12,10 +13,18 @@ namespace VersionManager.DataPath.Rules;
 /// decision.</summary>
 internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
 {
+    private static readonly ManagedPort AnEphemeralPort = new(TransportProtocol.Tcp, 49151);
+    private static readonly string[] LegacyLists = ["/proc/net/ip_tables_names", "/proc/net/ip6_tables_names"];
+
     private readonly ConcurrentDictionary<ManagedPort, PortRules> _ports = new();
     private readonly ConcurrentDictionary<string, OutputRules> _users = new();
 
     public static OtherFirewalls None { get; } = new([]);
+
+    /// <summary>Whether iptables-legacy is in use. nft lists none of its rules, and the kernel reports no change.</summary>
+    public Func<bool> HasLegacyTables { get; init; } = () => false;
+
+    public bool MayRestrictEphemeralPorts => ClosesInput || MayRestrict(AnEphemeralPort);
 
     private bool ClosesInput { get; } = tables.Any(table => table.ClosesInput);
 
@@ -32,15 +41,18 @@ internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
             ToolResult listed = await tools.RunAsync("nft", arguments, cancellation: cancellation);
             tables.Add(new(table, listed.Succeeded ? listed.Output : ""));
         }
-        return new(tables);
+        return new(tables) { HasLegacyTables = () => LegacyLists.Any(list => File.Exists(list) && File.ReadAllText(list) != "") };
     }
+
+    /// <summary>False only if the input hook certainly admits every client of the port.</summary>
+    public bool MayRestrict(ManagedPort port) => Of(port).Input is not [] || HasLegacyTables();
 
     /// <summary>Which rules they lack for guests and other nodes, a sentence for each table.</summary>
     /// <param name="node">The node's IPv4 address, and then its IPv6 address if guests have one.</param>
-    /// <param name="ports">The managed ports.</param>
-    public IEnumerable<string> FindObstacles(IPAddress[] node, IEnumerable<ManagedPort> ports)
+    /// <param name="bypassing">The managed ports whose clients bypass the input rules.</param>
+    public IEnumerable<string> FindObstacles(IPAddress[] node, IEnumerable<ManagedPort> bypassing)
     {
-        bool admitsClients = !ClosesInput && ports.All(port => Of(port).Input.All(rule => rule.IsGeneral));
+        bool admitsClients = bypassing.All(port => !ClosesInput && Of(port).Input.All(rule => rule.IsGeneral));
         return tables.Select(table => new FirewallAdvice(table, node, admitsClients).Describe()).OfType<string>();
     }
 
@@ -111,6 +123,8 @@ internal sealed record PortRules(ManagedPort Port, Restriction[] Input, Restrict
         Specific(Forward)
             .Except(Specific(Input))
             .Where(rule => !Specific(Input).Any() || rule.Contains("dport", StringComparison.Ordinal));
+
+    public Finding[] FindLockout() => FirewallFindings.FirewallStopsClients.When(Lockout is not null, Port, Lockout);
 
     public override string ToString() => $"{Port} with {Restriction.Join([.. Input.Select(rule => rule.Text)])}";
 

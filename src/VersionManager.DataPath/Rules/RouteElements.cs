@@ -43,6 +43,8 @@ internal static class RouteElements
                 .Select(guest => new RuleAddress(guest.PrivateAddress))
                 .ToHashSet(),
             Accepted = table.AcceptedPorts.Select(port => new RulePort(port)).ToHashSet(),
+            Screened = table.ScreenedPorts.Select(port => new RulePort(port)).ToHashSet(),
+            ScreenedEphemeral = table.ScreensEphemeralPorts ? new HashSet<RuleProtocol> { new(TransportProtocol.Tcp) } : [],
             Forwarded = table
                 .Guests.Where(guest => PoolerName.IsPooler(guest.Application))
                 .Concat(table.Shadows)

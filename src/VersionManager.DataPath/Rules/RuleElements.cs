@@ -10,6 +10,12 @@ internal readonly record struct RulePort(ManagedPort Port) : IRuleElement
     public string Text => Of(Port);
 }
 
+/// <summary>A protocol.</summary>
+internal readonly record struct RuleProtocol(TransportProtocol Protocol) : IRuleElement
+{
+    public string Text => Of(Protocol);
+}
+
 /// <summary>An address of either family.</summary>
 internal readonly record struct RuleAddress(IPAddress Address) : IRuleElement
 {

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Firewalls;
 using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Ssh;
@@ -8,20 +9,21 @@ namespace VersionManager.Fleet.DatabaseUpgrades;
 /// <summary>Finds the output rules for which a daemon would refuse the import, before one is installed.</summary>
 internal static class FirewallSurvey
 {
-    /// <summary>Returns the host with a warning in its plan, if the goal accepts such rules.</summary>
-    /// <exception cref="NodeException">The host has such rules, and the goal does not accept them.</exception>
-    public static async Task<UpgradeHost> CheckAsync(UpgradeHost host, UpgradeGoal goal, CancellationToken cancellation)
+    /// <summary>Returns the host with a warning in its plan, if the operator accepts such rules.</summary>
+    /// <exception cref="NodeException">The host has such rules, and the operator does not accept them.</exception>
+    public static async Task<UpgradeHost> CheckAsync(UpgradeHost host, Consent consent, CancellationToken cancellation)
     {
         if (host.Plan?.Release is not { } release)
             return host;
         string output = await new RemoteScript(host.Node.Connection, host.Facts, NodeErrorKind.DatabaseUpgradeRefused)
             .RunAsRootAsync("reading the firewall", Commands(release.User), cancellation)
             .ConfigureAwait(false);
-        if (Parse(output, hasIp6: host.Node.IPv6Address is not null).ImportWarning is not { } warning)
+        Finding[] findings = consent.Judge(Parse(output, hasIp6: host.Node.IPv6Address is not null).Findings());
+        if (findings is not [var finding])
             return host;
-        if (!goal.AcceptsFirewallBypass)
-            throw host.Refuse($"nothing was changed. {warning} {OutputRules.Remedy}. Then use -AcceptFirewallBypass.");
-        HostPlan warned = release with { Warnings = [.. release.Warnings ?? [], warning] };
+        if (finding.Severity == Severity.Refusal)
+            throw host.Refuse($"nothing was changed. {finding}");
+        HostPlan warned = release with { Warnings = [.. release.Warnings ?? [], $"{finding}"] };
         return host with { Plan = host.Plan with { Release = warned } };
     }
 

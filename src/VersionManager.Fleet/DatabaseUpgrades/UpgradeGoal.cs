@@ -19,8 +19,6 @@ internal sealed record UpgradeGoal(string To, string? Unit = null, int? Port = n
 
     public TimeSpan? MaxPause { get; init; }
 
-    public bool AcceptsFirewallBypass { get; init; }
-
     /// <summary>The full path of the key for a daemon that requires signatures.</summary>
     public string? SigningKey { get; init; }
 

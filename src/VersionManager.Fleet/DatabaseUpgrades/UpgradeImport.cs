@@ -1,5 +1,6 @@
 using System.Text.Json;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Firewalls;
 using VersionManager.Fleet.Distributions;
 using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Publishing;
@@ -70,7 +71,7 @@ internal sealed class UpgradeImport(PreparedDatabaseUpgrade prepared, FleetWork 
                 let request = new HandoverRequest(HandoverKind.Import, Plan.FromRelease, Plan: new(), Port: host.Plan!.Port)
                 {
                     Accept = work.Consent.With(host.Plan.Resolved).NamesOrNull,
-                    AcceptsFirewallBypass = prepared.Goal.AcceptsFirewallBypass ? true : null,
+                    AcceptsFirewallBypass = work.Consent.Accepts(FirewallFindings.FirewallBypass) ? true : null,
                 }
                 select new HandoverSurvey(
                     host.Node,

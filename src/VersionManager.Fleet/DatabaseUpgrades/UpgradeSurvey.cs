@@ -65,7 +65,7 @@ internal sealed class UpgradeSurvey(UpgradeGoal goal, FleetWork work)
         if (goal.Suite is { } suite && suite != host.Facts.Suite)
             host = await PlanBuildAsync(host, suite).ConfigureAwait(false);
         host = host with { Plan = await new RecipeSurvey(host, goal, work).RunAsync().ConfigureAwait(false) };
-        host = await FirewallSurvey.CheckAsync(host, goal, work.Cancellation).ConfigureAwait(false);
+        host = await FirewallSurvey.CheckAsync(host, work.Consent, work.Cancellation).ConfigureAwait(false);
         if (host is not { Plan.Release: not null, State.Daemon: DaemonState.Absent })
             return host;
         IReadOnlyList<string> packages = await new TemporaryDaemon(host.Node, work).CheckAsync(host.Facts).ConfigureAwait(false);

@@ -4,7 +4,7 @@ namespace VersionManager.Kernel.Netlink;
 
 /// <summary>Tells the kernel's notices of removals from those of additions, which are far more frequent and harmless. Of
 /// additions, three matter: routes to networks, which guests get too, routing rules, which may overtake the daemon's, and other
-/// firewalls' rules, which its warnings describe.</summary>
+/// firewalls' rules and policies, which may restrict clients.</summary>
 internal static class ChangeMessages
 {
     private const int HeaderLength = 16;
@@ -22,6 +22,7 @@ internal static class ChangeMessages
     // linux/netfilter/nf_tables.h, of the subsystem in linux/netfilter/nfnetlink.h.
     private const ushort Nftables = 10 << 8,
         RemovedTable = Nftables | 2,
+        NewChain = Nftables | 3,
         RemovedChain = Nftables | 5,
         NewNftRule = Nftables | 6,
         RemovedNftRule = Nftables | 8,
@@ -51,7 +52,7 @@ internal static class ChangeMessages
             RemovedTable or RemovedChain or RemovedNftRule or RemovedSet => true,
             // The daemon itself removes elements all the time; missing ones are found by the periodic check.
             RemovedElements => false,
-            NewNftRule => !IsOfOwnTable(content),
+            NewChain or NewNftRule => !IsOfOwnTable(content),
             NewLink => IsTakenDown(content),
             NewRoute => IsToNetwork(content),
             NewSettings => IsOfAllInterfaces(content),

@@ -24,4 +24,7 @@ internal static class PacketMarks
 
     /// <summary>On a client's SYN to a guest; "vm" 7. The flow cache carries that connection, and no other.</summary>
     public const int Client = 0x766d0007;
+
+    /// <summary>On the connection of a client's first packet, while the host's input rules judge it; "vm" 8.</summary>
+    public const int Screened = 0x766d0008;
 }

@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Rules;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Handovers;
@@ -32,9 +34,7 @@ public sealed class FirewallWarningTests : IDisposable
     }
 
     [Theory]
-    [InlineData("tcp dport 7000 drop", "accept", "bypass the input rules that restrict tcp/7000 with 'tcp dport 7000 drop'")]
-    [InlineData("drop", "ct status dnat accept|drop", "bypass the input rules that restrict tcp/7000")]
-    [InlineData("tcp dport 7000 drop", "ip saddr @banned drop", "bypass")]
+    [InlineData("tcp dport 7000 drop", "accept", null)]
     [InlineData("tcp dport 7000 accept|drop", "drop", "opens tcp/7000, but")]
     [InlineData("tcp dport 7000 drop", "tcp dport 7000 drop", null)]
     [InlineData("ip saddr @banned drop", "ip saddr @banned drop", null)]
@@ -58,6 +58,43 @@ public sealed class FirewallWarningTests : IDisposable
             Assert.Contains(expected, Assert.Single(planned));
     }
 
+    [Theory]
+    [InlineData("accept", false, false)]
+    [InlineData("tcp dport 7000 accept|drop", false, true)]
+    [InlineData("ip saddr 10.0.0.0/24 tcp dport 7000 accept|drop", true, true)]
+    [InlineData("ip saddr @banned drop", true, true)]
+    public async Task Routes_BehindTheseInputRules_ScreenWhatIsRestricted(string input, bool isScreened, bool hasEphemeralPorts)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync(release => release with { Ports = ["tcp/7000"] });
+
+        RouteTable table = await RouteAsync(node, input);
+
+        Assert.Equal((isScreened, hasEphemeralPorts), (table.Ports.Single().IsScreened, table.ScreensEphemeralPorts));
+    }
+
+    [Fact]
+    public async Task Routes_OfAnApplicationThatAnEarlierDaemonServed_BypassTheRulesUntilItsFileIsDeleted()
+    {
+        await _guest.StandardOutput.ReadLineAsync(NodeHarness.Cancellation);
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        node.Guests.Pid = _guest.Id;
+        await node.RunBothAsync(release => release with { Ports = ["tcp/7000"] });
+        string file = node.Get<InputScreening>().FileOf("db");
+        Directory.Delete(Path.GetDirectoryName(file)!);
+        InputScreening updated = ActivatorUtilities.CreateInstance<InputScreening>(node.Get<IServiceProvider>());
+
+        updated.Update(new([new("inet own", Chain("input", "drop"))]));
+
+        Assert.False((await RouteAsync(node, "drop")).Ports.Single().IsScreened);
+        Assert.Contains(
+            node.Get<Func<NodeInfo>>()().Warnings!,
+            text => text.EndsWith($"delete {file}.", StringComparison.Ordinal)
+        );
+        File.Delete(file);
+        Assert.True((await RouteAsync(node, "drop")).Ports.Single().IsScreened);
+    }
+
     [Fact]
     public async Task Import_BehindAnOutputRule_NeedsAConfirmation()
     {
@@ -67,9 +104,10 @@ public sealed class FirewallWarningTests : IDisposable
 
         RefusalException refusal = await Assert.ThrowsAsync<RefusalException>(() => CheckAsync(request, "root"));
 
-        Assert.Matches("10.0.0.9 drop' in output.*prerouting.*-AcceptFirewallBypass", $"{refusal.Message} {refusal.Detail}");
+        Assert.Matches("10.0.0.9 drop' in output.*prerouting.*-Accept FirewallBypass", $"{refusal.Message} {refusal.Detail}");
         HostPlan accepted = await CheckAsync(request with { AcceptsFirewallBypass = true }, "root");
         Assert.Contains("10.0.0.9 drop", Assert.Single(accepted.Warnings!));
+        Assert.Equal(accepted.Warnings, (await CheckAsync(request with { Accept = ["FirewallBypass"] }, "root")).Warnings);
         Assert.Null((await CheckAsync(request, "nobody")).Warnings);
 
         Task<HostPlan> CheckAsync(HandoverRequest asked, string user) =>
@@ -96,6 +134,15 @@ public sealed class FirewallWarningTests : IDisposable
         node.DataPath.FirewallError = new ToolException("nft list chains", TimeSpan.FromSeconds(1));
 
         Assert.Equal(CutoverState.Committed, (await node.SwitchAsync(Two)).State);
+    }
+
+    private static async Task<RouteTable> RouteAsync(NodeHarness node, string input)
+    {
+        node.DataPath.Firewalls = new([new("inet own", Chain("input", input))]);
+        await node.Get<FirewallWarnings>().RefreshAsync(NodeHarness.Cancellation);
+        RouteGenerations generations = node.Get<RouteGenerations>();
+        await generations.WaitAsync(generations.Requested, NodeHarness.Cancellation);
+        return node.DataPath.Table;
     }
 
     private static OtherFirewalls Output(string rule) =>

@@ -98,30 +98,18 @@ Context 'without a password, behind an input rule' {
             $import = @{ Path = $folder; Unit = $plain.Unit }
         }
 
-        It 'is not imported without a confirmation' {
-            { Import-AppVersion @import @On } | Should -Throw "*tcp/6430 with*reject with tcp reset' in input*-AcceptFirewall*"
-
-            Test-Reachable 6430 | Should -BeFalse
-        }
-
-        It "stays closed with the manual's forward rule" {
-            $page = Get-Content (Get-RepositoryFile docs/reference/networking.md) -Raw
-            $rules = [regex]::Match($page, '(?ms)^table inet clients.*?^}').Value -replace 6379, 6430
-            $null = Invoke-Host $Machine "echo '$rules' | nft -f -"
-
-            $null = Import-AppVersion @import -AcceptFirewallBypass @On 6>$null
+        It 'stays closed after an import that needs no option' {
+            $null = Import-AppVersion @import @On 6>$null
 
             Test-Reachable 6430 | Should -BeFalse
             Send-Local $plain PING | Should -Be PONG
+            (Test-VmNode -Node $Node).Detail | Should -Not -BeLike '*bypass*'
         }
 
-        It 'is the only one that Test-VmNode names once that rule is gone' {
-            $null = Invoke-Host $Machine 'nft delete table inet clients'
+        It 'is reached once an input rule admits the client' {
+            $null = Invoke-Host $Machine "nft insert rule inet wall input ip daddr $($Machine.Address) tcp dport 6430 accept"
 
             Test-Reachable 6430 | Should -BeTrue
-            Wait-Until { (Test-VmNode -Node $Node).Detail -like "*'plain' bypass*tcp/6430*" } -TimeoutSeconds 90 `
-                -Because 'the daemon reads the firewall'
-            (Test-VmNode -Node $Node).Detail | Should -Not -BeLike "*'walled'*"
         }
     }
 }

@@ -1,0 +1,25 @@
+using VersionManager.Contracts.Findings;
+
+namespace VersionManager.Contracts.Firewalls;
+
+/// <summary>Where the host's firewall would treat an imported service differently.</summary>
+public static class FirewallFindings
+{
+    /// <summary>What <c>-AcceptFirewallBypass</c> accepts.</summary>
+    public static readonly Rule FirewallBypass = Rule.Warning(
+        Harm.Access,
+        "The host's firewall restricts the server's connections with {rules}. Output rules do not apply to a guest.",
+        OutputRules.Remedy + "."
+    );
+
+    /// <summary>The input hook admits clients that the forward hook stops.</summary>
+    public static readonly Rule FirewallStopsClients = Rule.Warning(
+        Harm.Access,
+        "The host's firewall opens {port}, but a guest's clients are forwarded, and {rule} stops them.",
+        "Open it at the forward hook too."
+    );
+
+    /// <summary>Also accepts <see cref="FirewallBypass"/>, if <paramref name="isAccepted"/> is set.</summary>
+    public static Consent WithFirewallBypass(this Consent consent, bool isAccepted) =>
+        isAccepted ? consent.With([FirewallBypass.Id]) : consent;
+}
