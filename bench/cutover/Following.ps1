@@ -8,7 +8,7 @@ function Measure-Following {
     foreach ($node in $Demo.Hosts) { $null = Invoke-WriteLoad -Demo $Demo -Address $node.Address -Prepare }
     Publish-StandbyRelease -Demo $Demo -Release (New-CutoverRelease -Demo $Demo -Version '2.0')
     $null = Switch-AppVersion $Demo.Application 2.0 -Node $Demo.VmNodes -MaxPause $BenchmarkPauseLimit 6>$null
-    $null = Stop-AppVersion $Demo.Application 1.0 -Node $alone -NotObsolete -Force -Confirm:$false 6>$null
+    $null = Stop-AppVersion $Demo.Application 1.0 -Node $alone -NotObsolete -Force -Accept Access, Loss, WrongResult 6>$null
     foreach ($round in 1..$Rounds) {
         $rates, $disks = (0, 0), (0, 0)
         foreach ($index in $round % 2 ? (0, 1) : (1, 0)) {

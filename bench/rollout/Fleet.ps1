@@ -8,7 +8,8 @@ function Start-ShopFleet {
     Start-DemoTestbed -Demo $Demo
     Install-DemoDaemon -Demo $Demo
     $Demo.Driver = @{ Releases = 0; Loads = 0; Stable = '1.0' }
-    $null = New-ShopRelease -Demo $Demo | Publish-AppVersion -Node $Demo.VmNodes | Wait-AppUpgrade -TimeoutSec 300
+    $null = New-ShopRelease -Demo $Demo | Publish-AppVersion -Node $Demo.VmNodes -Accept FolderPerHost 3>$null |
+        Wait-AppUpgrade -TimeoutSec 300
 }
 
 function Write-ShopConfiguration {

@@ -55,7 +55,7 @@ function New-JournalRelease([string] $Version) {
 
 function Add-Cutover {
     New-JournalRelease 1.0 | Publish-AppVersion -Node $nodes | Wait-AppUpgrade -TimeoutSec 90
-    $nodes | Invoke-AppUpgrade (New-JournalRelease 2.0).Path -MinimumSample 0 -MaxPause 0:01:00 -Force @signing
+    $nodes | Invoke-AppUpgrade (New-JournalRelease 2.0).Path -MinimumSample 0 -MaxPause 0:01:00 -Accept RolloutLocked @signing
     $crashed = (Get-VmGuest journal 2.0 -Node $nodes[0]).Pid
     Invoke-VmTestbedCommand $hosts[0] "kill -KILL $crashed"
     Wait-Until -Because 'the guest is restarted' -TimeoutSeconds 90 {
@@ -68,7 +68,7 @@ function Add-SchemaMigration {
     $folder = (New-Item "$scratch/site/index.html" -Value site -Force).DirectoryName
     $null = New-AppRelease $folder site 1.0 -Start /bin/busybox, httpd, '-f', '-p', 7420 -Port tcp/7420 -Strategy Single `
         -MigrateHook /bin/true -MigrationStart Once @signing
-    $nodes | Invoke-AppUpgrade $folder -ObserveSec 1 -Force @signing
+    $nodes | Invoke-AppUpgrade $folder -ObserveSec 1 -Accept RolloutLocked @signing
 }
 
 function Add-Import {

@@ -37,7 +37,7 @@ try {
         $null = New-StoredRelease $recipe 2.0 "$scratch/$recipe/next" | Publish-AppVersion -Node $node | Wait-AppUpgrade
         foreach ($version in '2.0', '1.0') { $null = $node | Switch-AppVersion $recipe $version -MaxPause 0:01:00 }
         Invoke-StoredClient $recipe $machine.Address read | Set-Content "$target/$recipe.txt"
-        foreach ($version in '2.0', '1.0') { $null = $node | Stop-AppVersion $recipe $version -DrainSec 0 -Force }
+        foreach ($version in '2.0', '1.0') { $null = $node | Stop-AppVersion $recipe $version -DrainSec 0 -Force -Accept Access }
 
         $null = Invoke-VmTestbedCommand $machine "cp -a /var/lib/vmproxy/guests/$recipe/1.0/state /tmp/state"
         Invoke-Tool tar --create --sparse --sort=name --use-compress-program 'xz -9' --file "$target/$recipe.tar.xz" `

@@ -95,6 +95,7 @@ internal static class DaemonServices
             .. provider.GetRequiredService<FirewallWarnings>().All,
             .. provider.GetRequiredService<HostListeners>().Warnings,
             .. provider.GetRequiredService<DataPaths>().Warnings,
+            .. provider.GetRequiredService<FileRescue>().Warnings,
             .. provider.GetRequiredService<StoppedServices>().Warnings,
             .. provider.GetRequiredService<StandInUnits>().Warnings,
             .. provider.GetRequiredService<HostConfiguration>().Warnings,

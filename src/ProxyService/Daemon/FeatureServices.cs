@@ -312,6 +312,7 @@ internal static class FeatureServices
             .AddSingleton<RequestCollector>()
             .AddSingleton<HealthProber>()
             .AddSingleton<StorageCheck>()
+            .AddSingleton<FileRescue>()
             .AddSingleton<ClientCheck>()
             .AddSingleton<ProbeSchedule>()
             .AddSingleton<HealthReport>()

@@ -170,19 +170,24 @@ internal sealed class GuestHost : IGuestHost
         );
 
     /// <inheritdoc/>
-    public string? FindStorageWarning(ReleaseKey key, DateTimeOffset since)
+    public (string? Warning, IReadOnlyList<string>? UnsavedFolders) InspectStorage(ReleaseKey key, DateTimeOffset since)
     {
         if (_guests.Find(key.Application, key.Version) is not { State: GuestState.Running } guest)
-            return null;
-        return VolatileFiles.FindFolders(guest, since) is [_, ..] folders
-            ? TerminalText.EscapeLine(
-                $"It writes to {string.Join(", ", folders)}, outside its state folders. Those files are in memory, and are lost "
-                    + "when the guest stops. Write data to a state folder (New-AppRelease -State), and scratch files to "
-                    + $"/tmp/cache. {guest.HiddenDataWarning}".TrimEnd()
-                    + (folders.All(VolatileFiles.IsDisposable) ? "" : $" {AppHealthInfo.FilesInMemory}")
-            )
-            : guest.HiddenDataWarning;
+            return default;
+        if (VolatileFiles.FindFolders(guest, since) is not [_, ..] folders)
+            return (guest.HiddenDataWarning, null);
+        string warning = TerminalText.EscapeLine(
+            $"It writes to {string.Join(", ", folders)}, outside its state folders. Those files are in memory, and are lost "
+                + "when the guest stops. Write data to a state folder (New-AppRelease -State), and scratch files to "
+                + $"/tmp/cache. {guest.HiddenDataWarning}".TrimEnd()
+        );
+        string[] unsaved = [.. folders.Where(folder => !VolatileFiles.IsDisposable(folder)).Select(folder => TerminalText.EscapeLine(folder))];
+        return unsaved is [] ? (warning, null) : ($"{warning} {AppHealthInfo.FilesInMemory}", unsaved);
     }
+
+    /// <inheritdoc/>
+    public HeldFiles? HoldFiles(ReleaseKey key) =>
+        _guests.Find(key.Application, key.Version) is { State: GuestState.Running } guest ? HeldFiles.Of(guest) : null;
 
     /// <inheritdoc/>
     public bool HasState(ReleaseKey key) => _guests.HasState(key.Application, key.Version);

@@ -48,6 +48,7 @@ internal sealed class HealthReport(
             history ? [.. health.History.Intervals(clock.GetUtcNow() - table.Now)] : null
         )
         {
+            UnsavedFolders = health.IsRunning ? health.UnsavedFolders : null,
             Warning =
                 health.IsRunning && (health.HookWarning ?? health.Warning) is not null
                     ? $"{health.HookWarning} {health.Warning}".Trim()

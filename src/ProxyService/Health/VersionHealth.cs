@@ -36,6 +36,9 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
     /// <summary>Which files its guest does not keep or see; null for none.</summary>
     public string? Warning { get; init; }
 
+    /// <inheritdoc cref="AppHealthInfo.UnsavedFolders"/>
+    public IReadOnlyList<string>? UnsavedFolders { get; init; }
+
     /// <summary>What the last probe warned of; null for nothing.</summary>
     public string? HookWarning { get; init; }
 

@@ -2,6 +2,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests;
+using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Releases;
 
@@ -109,10 +110,13 @@ internal interface IGuestHost
     /// <exception cref="RefusalException">The guest does not answer.</exception>
     Task EndCommandAsync(ReleaseKey key, string name, TimeSpan grace, CancellationToken cancellation);
 
-    /// <summary>Says which files a guest does not keep or see, although it seems to need them; null for none.</summary>
+    /// <summary>Says which files a guest does not keep or see, although it seems to need them; nulls for none.</summary>
     /// <param name="key">The version.</param>
     /// <param name="since">Files that were written before this do not count.</param>
-    string? FindStorageWarning(ReleaseKey key, DateTimeOffset since) => null;
+    (string? Warning, IReadOnlyList<string>? UnsavedFolders) InspectStorage(ReleaseKey key, DateTimeOffset since) => default;
+
+    /// <summary>Keeps the files that the guest has in memory readable after it has stopped; null if it does not run.</summary>
+    HeldFiles? HoldFiles(ReleaseKey key) => null;
 
     /// <summary>Whether the version has state folders on this node, running or not.</summary>
     bool HasState(ReleaseKey key);

@@ -87,7 +87,7 @@ internal sealed class StopRunner(
             throw new RefusalException(
                 ProblemCode.VersionInUse,
                 $"{key} is the last version of '{key.Application}' that runs on this node.",
-                "Bring up another version first, or force it: the application is then not served here."
+                "Bring up another version first. To stop the application here, use Stop-AppVersion -Accept StopsApplication."
             );
         }
         if (
@@ -113,7 +113,7 @@ internal sealed class StopRunner(
             VersionEvent.StopAsked.Of(request, mark, need, clock.GetUtcNow()) with
             {
                 EndsApplication = endsApplication,
-                // A guest that is down passes the check for the last version, and only -Force ends an application.
+                // A guest that is down passes the check for the last version, and only a forced stop ends an application.
                 AwaitsSuccessor =
                     mark is not null && !request.Force && view.FactsOf(key.Application).Wanted.SequenceEqual([key.Version]),
             }

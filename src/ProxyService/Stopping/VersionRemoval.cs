@@ -18,6 +18,7 @@ internal sealed class VersionRemoval(
     ShadowRunner shadows,
     IGuestHost guests,
     OneOffGuests oneOffs,
+    FileRescue rescue,
     PortRegistry ports,
     ReleaseStore store,
     MigrationTable migrations,
@@ -35,7 +36,10 @@ internal sealed class VersionRemoval(
     {
         await shadows.RemoveAsync(key, cancellation);
         using IDisposable reservation = await oneOffs.ReserveAsync(key, cancellation);
-        await guests.StopAsync(key, options.StopTimeout(store.Find(key)), cancellation);
+        Task StopGuestAsync() => guests.StopAsync(key, options.StopTimeout(store.Find(key)), cancellation);
+        // A stop without a tombstone comes from a command that has checked this node for such files.
+        bool rescues = versions.View.StateOf(key) is { IsMarked: true, LosesState: false };
+        await (rescues ? rescue.StopAsync(key, StopGuestAsync) : StopGuestAsync());
         VersionState state = versions.View.StateOf(key);
         if (state.LosesState)
         {

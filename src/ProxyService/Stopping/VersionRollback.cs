@@ -32,7 +32,7 @@ internal sealed class VersionRollback(VersionTable versions, StopRunner stops, I
             throw new RefusalException(
                 ProblemCode.NoOlderVersion,
                 $"No version of '{from.Application}' older than {from.Version} runs on this node, to go back to.",
-                "Bring an older one up first (New-VmGuest), or stop this one permanently with Stop-AppVersion -Force."
+                "Bring an older one up first (New-VmGuest), or retire this one with Stop-AppVersion -Accept StopsApplication."
             );
         }
         VersionState state = view.StateOf(from);

@@ -151,7 +151,6 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
                 # Parameters of Invoke-AppUpgrade.
                 Rollout     = @{
                     Keep = 2
-                    AcceptDataLoss = $false    # refuses to discard files that a version has written outside its folders
                     # MinimumSample = 50    # pauses the rollout if the site has too little traffic
                 }
             }

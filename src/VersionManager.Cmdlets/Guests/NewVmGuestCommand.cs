@@ -1,7 +1,9 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
@@ -19,6 +21,8 @@ namespace VersionManager.Cmdlets;
 [OutputType(typeof(VmGuest))]
 public sealed class NewVmGuestCommand : VersionActionCmdlet
 {
+    private readonly List<(NodeReference Node, string Application, Version Version)> _asked = [];
+
     /// <summary>The kind of guest: Namespace (a container) or Uml (User-mode Linux). The default is the release's.</summary>
     [Parameter]
     public Isolation? Isolation { get; set; }
@@ -34,14 +38,36 @@ public sealed class NewVmGuestCommand : VersionActionCmdlet
     [Parameter]
     public SwitchParameter NoWait { get; set; }
 
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
+
     private protected override string Activity => "Starting guests";
 
     private protected override string DetachAdvice => "The guests are still starting. See them with Get-VmGuest.";
 
-    private protected override void ProcessNode(NodeReference node)
+    private protected override void ProcessNode(NodeReference node) => _asked.Add((node, Application, Version));
+
+    /// <inheritdoc/>
+    protected override void EndProcessing()
     {
-        string application = Application;
-        Version version = Version;
+        foreach (var nodes in _asked.GroupBy(asked => (asked.Application, asked.Version), asked => asked.Node))
+        {
+            (string application, Version version) = nodes.Key;
+            if (!RunWorkflow(work => new StartCheck([.. nodes], work).AllowsAsync(application, version, source: null)))
+                continue;
+            foreach (NodeReference node in nodes)
+                Enqueue(node, application, version);
+        }
+        base.EndProcessing();
+    }
+
+    private void Enqueue(NodeReference node, string application, Version version)
+    {
         if (!ShouldProcess(node.Name, $"Start a guest of {application} {version}{(Isolation is Isolation i ? $" in {i}" : "")}"))
             return;
         Enqueue(

@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Publishing;
 
 namespace VersionManager.Cmdlets;
 
@@ -28,6 +30,14 @@ public sealed class RemoveVmGuestCommand : VersionActionCmdlet
     [Parameter]
     public SwitchParameter Force { get; set; }
 
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
+
     private protected override string Activity => "Stopping guests";
 
     private protected override string DetachAdvice => "The guests are still stopping. See them with Get-VmGuest.";
@@ -36,6 +46,8 @@ public sealed class RemoveVmGuestCommand : VersionActionCmdlet
     {
         string application = Application;
         Version version = Version;
+        if (!RunWorkflow(work => UnsavedFiles.AllowAsync(work, [node], application, (_, other) => other == version)))
+            return;
         if (!Confirmed(node.Name, $"Stop the guest of {application} {version}", Force))
             return;
         Enqueue(

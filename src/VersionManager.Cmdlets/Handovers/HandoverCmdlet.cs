@@ -71,7 +71,7 @@ public abstract class HandoverCmdlet : NodeActionCmdlet
             )
             .ConfigureAwait(false);
         if (!plans.Contains(null) && await HandoverGroup.TryPlanAsync(plans!, work).ConfigureAwait(false) is { } ordered)
-            return ordered;
+            return await HandoverGroup.KeepsFilesAsync(ordered, work).ConfigureAwait(false) ? ordered : [];
         if (HasManyNodes && plans.Any(plan => plan is not null))
             work.Output.WriteWarning("Nothing was changed on any node.");
         return [];

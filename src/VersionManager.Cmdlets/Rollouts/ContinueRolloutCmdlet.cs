@@ -20,7 +20,7 @@ public abstract class ContinueRolloutCmdlet : ExistingRolloutCmdlet
     [NumberTransformation]
     public int? ApprovalTimeoutSec { get; set; }
 
-    /// <summary>Takes the rollout lock from its holder, whose command then fails.</summary>
+    /// <summary>Asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
 
@@ -44,7 +44,7 @@ public abstract class ContinueRolloutCmdlet : ExistingRolloutCmdlet
     {
         if (!target.Record.IsFinished())
             target.RequireAllMembers();
-        if (ConfirmPlan($"{verb} the rollout of {target.Name} on {target.MemberNames}", PlanText.Lines(target.Record)))
-            WriteSuccess(Drive(target, new DriverSettings(Force, ApprovalTimeoutSec), operation, Gate));
+        if (ConfirmPlan($"{verb} the rollout of {target.Name} on {target.MemberNames}", PlanText.Lines(target.Record), Force))
+            WriteSuccess(Drive(target, new DriverSettings(TakesLock, ApprovalTimeoutSec), operation, Gate));
     }
 }

@@ -77,14 +77,16 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
         return Check(release);
     }
 
+    /// <summary>What is wrong with the files of the release that was made or loaded.</summary>
+    public IReadOnlyList<Contracts.Findings.Finding> Findings { get; private set; } = [];
+
     private ReleaseFolder Check(ReleaseFolder release)
     {
         string? fault =
             release.Manifest.Application != deployment.Application ? $"is of the application {release.Manifest.Application}"
             : _private.FindIn(release.Manifest) is { } file ? $"includes '{file}', which must not reach the nodes"
             : null;
-        foreach (string key in _private.KeysIn(release.Manifest))
-            caller.WriteWarning($"The release includes the private key '{key}'. Unless the nodes need it, add it to Exclude.");
+        Findings = [.. _private.KeysIn(release.Manifest)];
         return fault is null
             ? release
             : throw deployment.File.Error(null, $"The release in '{_folder}' {fault}. Make it again with -Version.");

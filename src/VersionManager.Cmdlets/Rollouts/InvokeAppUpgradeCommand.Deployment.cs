@@ -56,7 +56,7 @@ public sealed partial class InvokeAppUpgradeCommand
     [Parameter]
     public SwitchParameter ReplaceRollout { get; set; }
 
-    private LockOptions Locking => new(Force, TimeSpan.FromSeconds(LockTimeoutSec));
+    private LockOptions Locking => new(TakesLock, TimeSpan.FromSeconds(LockTimeoutSec));
 
     // Other nodes of the session may belong to another application or environment.
     private protected override IEnumerable<NodeReference> TargetNodes =>
@@ -145,6 +145,7 @@ public sealed partial class InvokeAppUpgradeCommand
                 request => Execute((_, work) => ReleaseDefaults.ApplyAsync(request, keepsVersions, nodes, work)),
                 Cancellation
             );
+        Execute((_, work) => Task.FromResult(work.Allows(file.Application, source.Findings)));
         string[] hosts = HostsOf(file);
         var desired = new DesiredState(
             release.Manifest,
@@ -159,7 +160,6 @@ public sealed partial class InvokeAppUpgradeCommand
             Hosts = hosts,
             Folders = folders,
             WorkerHost = file.WorkerHost,
-            ProtectsFilesInMemory = file.Rollout[nameof(AcceptDataLoss)] is SwitchParameter { IsPresent: false },
             Untagged = [.. hosts.Where(name => !NodeSelector.HasTag(name, (string[]?)file.Rollout[nameof(Tag)]))],
             MayInstall = file.Install.IsPresent,
         };
@@ -169,8 +169,8 @@ public sealed partial class InvokeAppUpgradeCommand
             OptionsFor = OptionsFor,
             ReplacesRollout = ReplaceRollout,
         };
-        // -Force takes another operator's lock only for a plan that has passed its checks, and was confirmed.
-        PreparedDeployment prepared = Execute((_, work) => deployment.PrepareAsync(IsWhatIf || Force ? null : Locking, work));
+        // Another operator's lock is taken only for a plan that has passed its checks, and was confirmed.
+        PreparedDeployment prepared = Execute((_, work) => deployment.PrepareAsync(IsWhatIf || TakesLock ? null : Locking, work));
         VmNode[] connected = [.. nodes.Select(node => NodeRegistry.Shared.Find(node.Name)).OfType<VmNode>()];
         foreach (string warning in InstallDrift.Warnings(file.Install.ToArguments(), connected).Concat(prepared.Warnings))
             WriteWarning(warning);
@@ -181,7 +181,7 @@ public sealed partial class InvokeAppUpgradeCommand
             MarkDeployed(deployment);
             WriteUnchanged(prepared.Upgrade!);
         }
-        else if (ConfirmPlan(prepared.Heading(deployment.File), prepared.Lines(deployment.File)))
+        else if (ConfirmPlan(prepared.Heading(deployment.File), prepared.Lines(deployment.File), Force))
             Apply(deployment, prepared);
     }
 

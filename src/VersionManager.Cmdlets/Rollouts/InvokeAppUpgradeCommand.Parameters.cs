@@ -183,12 +183,12 @@ public sealed partial class InvokeAppUpgradeCommand
     [PauseTransformation]
     public TimeSpan? MaxPause { get; set; }
 
-    /// <summary>Allows a cutover release without a reverse hook, whose rollback loses the new version's writes. With a
-    /// deployment file, also allows a version that lacks the active one's files.</summary>
+    /// <summary>Allows a cutover release without a reverse hook, whose rollback loses the new version's writes, and a
+    /// version that lacks the active one's files. The same as -Accept Loss.</summary>
     [Parameter]
     public SwitchParameter AcceptDataLoss { get; set; }
 
-    /// <summary>Takes the rollout lock from its holder, whose command then fails. It skips no check.</summary>
+    /// <summary>Asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
 

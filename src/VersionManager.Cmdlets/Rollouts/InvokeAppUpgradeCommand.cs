@@ -64,8 +64,8 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
             WriteWarning(warning);
         if (upgrade.Target.Record.IsFinished())
             WriteUnchanged(upgrade);
-        else if (ConfirmPlan(upgrade.Heading, [.. PlanText.Lines(upgrade.Target.Record), .. upgrade.Warnings]))
-            WriteSuccess(Drive(upgrade.Target, new DriverSettings(Force, ApprovalTimeoutSec), upgrade.DriveAsync, Gate));
+        else if (ConfirmPlan(upgrade.Heading, [.. PlanText.Lines(upgrade.Target.Record), .. upgrade.Warnings], Force))
+            WriteSuccess(Drive(upgrade.Target, new DriverSettings(TakesLock, ApprovalTimeoutSec), upgrade.DriveAsync, Gate));
     }
 
     // Connect-VmNode and Get-VmNode output connected nodes only, so their output can be an incomplete fleet.

@@ -24,6 +24,9 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
     /// <summary>The release folder or application of the current pipeline input.</summary>
     private protected abstract string Subject { get; }
 
+    /// <summary>Whether the command may take the rollout lock from a live holder.</summary>
+    private protected bool TakesLock => Consent.Accepts(RolloutLease.RolloutLocked);
+
     private protected override string? DetachAdvice => _advice;
 
     private protected override bool IncludesUnconnected => true;
@@ -135,8 +138,10 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
         WriteObject(rollout);
     }
 
-    private protected bool ConfirmPlan(string heading, IEnumerable<string> lines)
+    private protected bool ConfirmPlan(string heading, IEnumerable<string> lines, bool force = false)
     {
+        if (force && !IsWhatIf)
+            return true;
         string description = string.Join(
             Environment.NewLine + "  ",
             lines.Prepend(heading + ":").Select(TerminalText.EscapeLine)

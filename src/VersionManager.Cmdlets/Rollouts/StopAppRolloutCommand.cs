@@ -2,6 +2,7 @@ using System.Management.Automation;
 using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
@@ -47,6 +48,11 @@ public sealed class StopAppRolloutCommand : ExistingRolloutCmdlet
 
     private protected override void Process(RolloutTarget target)
     {
+        if (target.Record is { IsOpen: true, IsAborted: false } open)
+        {
+            IEnumerable<NodeReference> nodes = target.Members.Where(node => node.IsGiven).Select(node => node.Reference);
+            Execute((_, work) => UnsavedFiles.AllowAsync(work, nodes, open.Application, (_, version) => version == open.Version));
+        }
         if (!Confirmed(target.MemberNames, $"Roll back and withdraw {target.Name}", Force || !target.Record.IsOpen))
             return;
         string message = $"Stopped by {target.Author.Name}" + (string.IsNullOrEmpty(Reason) ? "" : $": {Reason}");

@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Cutovers;
+using VersionManager.Fleet.Publishing;
 
 namespace VersionManager.Cmdlets;
 
@@ -91,7 +92,9 @@ public sealed class SwitchAppVersionCommand : CutoverCmdlet
                     versions
                 )
         );
-        if (planned?.Where(IsConfirmed).ToArray() is not { Length: > 0 } confirmed)
+        if (planned is null || (!CopyOnly && !RunWorkflow(work => UnsavedFiles.AllowAsync(work, nodes, application, IsLeft))))
+            return;
+        if (planned.Where(IsConfirmed).ToArray() is not { Length: > 0 } confirmed)
             return;
         string command = $"Switch-AppVersion {application} {confirmed[0].Request.Version}";
         _advice =
@@ -102,6 +105,13 @@ public sealed class SwitchAppVersionCommand : CutoverCmdlet
         if (results.Values.Any(result => result is { IsWaiting: true }))
             WriteHost($"Clients have not moved. Run {command} to switch, or Stop-StateMigration {application} to cancel.");
         WriteObject(confirmed.Select(results.GetValueOrDefault).OfType<AppCutover>(), enumerateCollection: true);
+
+        bool IsLeft(string node, Version version) =>
+            planned.Any(cutover =>
+                cutover.Plan is { IsNeeded: true } plan
+                && plan.From == version
+                && cutover.Others.Append(cutover.Coordinator).Any(member => member.Name == node)
+            );
     }
 
     private bool IsConfirmed(PlannedCutover cutover)

@@ -1,11 +1,11 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Findings;
-using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Signing;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Releases;
+using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Signing;
 
 namespace VersionManager.Cmdlets;
@@ -46,7 +46,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
     [Parameter(ParameterSetName = RealSet)]
     public SwitchParameter NoStart { get; set; }
 
-    /// <summary>Publishes even if more than ten of the nodes accept unsigned releases.</summary>
+    /// <summary>Asks for no confirmation.</summary>
     [Parameter(ParameterSetName = RealSet)]
     public SwitchParameter Force { get; set; }
 
@@ -99,7 +99,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
             WarnOfDataLoss();
         _asked.RemoveAll(asked => !IsConfirmed(asked.Node, asked.Release));
         NodeReference[] nodes = [.. _asked.Select(a => a.Node).DistinctBy(n => n.Name, StringComparer.OrdinalIgnoreCase)];
-        if (Force || nodes.Length <= Publication.MostUnsigned || AreGuarded(nodes))
+        if (nodes.Length <= Publication.MostUnsigned || AreGuarded(nodes))
         {
             Prepare((publication, targets) => publication.AddMembersAsync(targets));
             RecordSigner signer = SignerOf(SigningKey);
@@ -129,16 +129,17 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
         foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.GroupBy(asked => asked.Release, asked => asked.Node))
         {
             RunWorkflow(work => new DataLossWarning(work).CheckAsync(nodes, nodes.Key.Manifest));
-            if (nodes.Key.Manifest.MigratesOnce())
-                WriteWarning($"{NameOf(nodes.Key)} starts without its migrate hook, which only Invoke-AppUpgrade runs.");
+            if (!RunWorkflow(work => new StartCheck([.. nodes], work).AllowsAsync(nodes.Key.Manifest)))
+                _asked.RemoveAll(asked => asked.Release == nodes.Key);
         }
     }
 
     private bool IsConfirmed(NodeReference node, ReleaseFolder release) =>
-        ShouldProcess(
+        Confirmed(
             node.Name,
             $"Send the release of {NameOf(release)}"
-                + (NoStart ? "" : " and start its guest. The version then spreads to every node that the application talks to")
+                + (NoStart ? "" : " and start its guest. The version then spreads to every node that the application talks to"),
+            Force
         );
 
     private void Enqueue(NodeReference node, ReleaseFolder release, RecordSigner signer) =>

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Signing;
 using VersionManager.Fleet.Stopping;
@@ -12,7 +13,8 @@ namespace VersionManager.Cmdlets;
 /// hook. If that migration fails, the version keeps running.
 /// </summary>
 /// <remarks>One confirmation covers the whole fleet. With -NotObsolete, each node is confirmed separately. With the cutover
-/// strategy nothing is copied, and the active version needs -Force. It can be made obsolete only as the last one.</remarks>
+/// strategy nothing is copied, and the active version can be made obsolete only as the last one. Stopping the
+/// last version that serves needs -Accept StopsApplication.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-AppVersion sourcerouter 1.0</code>
 /// <para>Retires a version everywhere, after asking: it is stopped, marked obsolete, and does not come back.</para>
@@ -75,8 +77,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     [Parameter]
     public SwitchParameter NoWait { get; set; }
 
-    /// <summary>Stops the version even when no other healthy version of the application runs on the node, marks it obsolete even
-    /// when no node has it, and asks for no confirmation.</summary>
+    /// <summary>Asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
 
@@ -86,6 +87,14 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
+    /// <summary>Goes on despite findings that can lose data, change access or give wrong results. Takes the ids that a refusal
+    /// has named, or whole kinds: Loss, Access and WrongResult.</summary>
+    [Parameter]
+    [ValidateConsent]
+    public string[]? Accept { get; set; }
+
+    private protected override Consent Consent => Consent.Of(Accept);
+
     private protected override string Activity => "Stopping a version";
 
     private protected override string? DetachAdvice =>
@@ -94,7 +103,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             : null;
 
     private StopVersionRequest Request =>
-        new(DrainSec, !NotObsolete, RemoveState, Force, Reason, SkipMigration) { FinishRequests = _drainSec is null };
+        new(DrainSec, !NotObsolete, RemoveState, Consent.Accepts(StopCheck.StopsApplication), Reason, SkipMigration) { FinishRequests = _drainSec is null };
 
     /// <inheritdoc/>
     protected override void BeginProcessing()

@@ -5,6 +5,7 @@ using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Publishing;
+using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
@@ -85,6 +86,8 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
         {
             (string application, Version version) = nodes.Key;
             RunWorkflow(work => new DataLossWarning(work).CheckAsync(nodes, application, version, source));
+            if (!RunWorkflow(work => new StartCheck([.. nodes], work).AllowsAsync(application, version, source)))
+                continue;
             foreach (NodeReference node in nodes)
                 Enqueue(node, application, version);
         }

@@ -24,11 +24,15 @@ public sealed record AppHealthInfo(
     IReadOnlyList<HealthInterval>? History = null
 )
 {
-    /// <summary>Is in <see cref="Warning"/> if files that are not logs, caches or temporary files will be lost.</summary>
+    /// <summary>Ends <see cref="Warning"/> if there are <see cref="UnsavedFolders"/>.</summary>
     public const string FilesInMemory = "[FilesInMemory]";
 
     /// <inheritdoc cref="Control.AppVersionInfo.Warning"/>
     public string? Warning { get; init; }
+
+    /// <summary>The first few folders outside its state in which it has written files other than logs, caches and temporary
+    /// files; null for none. Those are lost with its guest.</summary>
+    public IReadOnlyList<string>? UnsavedFolders { get; init; }
 }
 
 /// <summary>Whether a version works.</summary>

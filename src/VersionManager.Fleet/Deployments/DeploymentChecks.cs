@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using static VersionManager.Fleet.Deployments.DeploymentAction;
 
@@ -7,6 +8,24 @@ namespace VersionManager.Fleet.Deployments;
 /// <summary>Finds what prevents a deployment's steps, or deserves a warning. It is pure.</summary>
 internal sealed class DeploymentChecks(DesiredState file, ObservedState observed, DeploymentPlan plan, SettingChanges settings)
 {
+    public static readonly Rule NewHostIsEmpty = Rule.Warning(
+        Harm.WrongResult,
+        "No data is copied to {nodes} from the other nodes, so clients would get an empty store there.",
+        "Keep the data in a database or a folder that all hosts share."
+    );
+
+    public static readonly Rule NewHostDiffers = Rule.Warning(
+        Harm.WrongResult,
+        "{node} would start without what other nodes have outside the file: {names}.",
+        "Add that to the file, or give it to the host with Set-AppSetting, Set-AppFolder or Set-AppGateway."
+    );
+
+    public static readonly Rule WorkerRunsTwice = Rule.Warning(
+        Harm.WrongResult,
+        "The worker would start on {host}, but cannot be stopped on {nodes}, so jobs may run twice.",
+        "Deploy again when that responds."
+    );
+
     public IEnumerable<string> Problems()
     {
         if (!file.MayInstall && Names(plan.NodesOf(InstallDaemon)) is { } bare)
@@ -29,28 +48,46 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
                 + "and deploy to these nodes with -Node.";
         if (file.Release.Clustered && Names(plan.NodesOf(Drain).Where(node => node.Snapshot.LiveVersions.Any())) is { } members)
             yield return $"Stopping {members} could cost the cluster its primary or its quorum. Remove the member with the "
-                + "program's own tools, and stop it with Stop-AppVersion -NotObsolete -Force.";
+                + "program's own tools, and stop it with Stop-AppVersion -NotObsolete -Accept StopsApplication.";
+    }
+
+    public IEnumerable<Finding> Findings()
+    {
+        IEnumerable<NodeState> silent = observed.Nodes.Concat(observed.Deleted).Where(node => node.Snapshot.Error is not null);
+        if (file.WorkerHost is { } host && MovesWorker && Names(silent) is { } unknown)
+            yield return WorkerRunsTwice.Of(host, unknown);
+        NodeState[] serving = [.. observed.Nodes.Concat(observed.Deleted).Where(node => node.Snapshot.Active is not null)];
+        NodeState[] added = [.. plan.NodesOf(Start).Concat(plan.NodesOf(RollOut)).Where(IsNew)];
+        // A program whose nodes talk to each other fills a new one by itself.
+        bool isReplicated = file.Release.Clustered || serving.Any(node => node.Snapshot.Peers.Count > 0);
+        if (file.Release.OwnsData() && serving.Length > 0 && !isReplicated && Names(added) is { } empty)
+            yield return NewHostIsEmpty.Of(empty);
+        foreach (NodeState node in added)
+        {
+            if (serving.SelectMany(NotInFile).Except(NotInFile(node)).ToArray() is [_, ..] lacking)
+                yield return NewHostDiffers.Of(node, lacking);
+        }
+
+        static bool IsNew(NodeState node) =>
+            node.Snapshot is { Active: null, Error: null } && !node.Snapshot.Versions.Any(known => known.HasServed);
     }
 
     public IEnumerable<string> Warnings()
     {
-        foreach (string warning in settings.Warnings().Concat(OfNewHosts()))
+        foreach (string warning in settings.Warnings())
             yield return warning;
         if (Names(observed.Nodes.Where(node => node.Snapshot.Error is not null)) is { } down)
             yield return $"The file cannot be applied to {down}. A node that returns keeps its settings until the next run, "
                 + "and starts no version that needs others.";
-        IEnumerable<NodeState> silent = observed.Nodes.Concat(observed.Deleted).Where(node => node.Snapshot.Error is not null);
-        if (file.WorkerHost is { } host && MovesWorker && Names(silent) is { } unknown)
-            yield return $"The worker starts on {host}, but cannot be stopped on {unknown}. Deploy again when that returns.";
         if (Names(observed.Nodes.Where(node => node is { Snapshot.Error: null, Deployment: null })) is { } outdated)
             yield return $"The daemons of {outdated} are too old to remove what is deleted from the file, and to gate or undo a "
                 + "rolling restart. Upgrade them with Install-VmNode.";
         foreach (NodeState node in plan.NodesOf(Drain).Where(node => node.Snapshot.Error is not null))
             yield return $"{node} is no longer in the file, but cannot be stopped. {node.Snapshot.Error} "
-                + "If it still serves, connect to it and run Stop-AppVersion -NotObsolete -Force.";
+                + "If it still serves, connect to it and run Stop-AppVersion -NotObsolete -Accept StopsApplication.";
         if (NodeNames.Of(UnrecordedHosts()) is [_, ..] former)
             yield return $"The last rollout included {former}, but there is no record that the file did. "
-                + "If the application should stop there, run Stop-AppVersion -NotObsolete -Force.";
+                + "If the application should stop there, run Stop-AppVersion -NotObsolete -Accept StopsApplication.";
         IEnumerable<string> recorded = observed.Nodes.SelectMany(node => node.Record?.Hosts ?? []).Select(host => host.Name);
         if (NodeNames.Of(file.Untagged.Intersect(recorded)) is [_, ..] untagged)
             yield return $"Rollout.Tag no longer selects {untagged}. The application stays there as it is.";
@@ -105,24 +142,12 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
             known is { StatePath: not null, State: AppVersionState.Available or AppVersionState.Failed }
         );
 
-    private IEnumerable<string> OfNewHosts()
-    {
-        NodeState[] added = [.. plan.NodesOf(Start).Where(node => node.Snapshot.Active is null)];
-        if (file.Release.OwnsData() && Names(added) is { } empty)
-            yield return $"No data is copied to {empty} from the other nodes.";
-        foreach (NodeState node in added)
-        {
-            if (observed.Nodes.SelectMany(NotInFile).Except(NotInFile(node)).ToArray() is [_, ..] lacking)
-                yield return $"{node} lacks what other nodes have outside the file: {string.Join(", ", lacking)}. "
-                    + "See Set-AppSetting, Set-AppFolder and Set-AppGateway.";
-        }
-    }
-
+    // FolderCheck finds the shared folders.
     private IEnumerable<string> NotInFile(NodeState node) =>
         settings
             .Foreign(node)
             .Concat(
-                node.Folders.Where(folder => folder.IsGranted && !file.Folders.ContainsKey(folder.GuestPath ?? ""))
+                node.Folders.Where(folder => folder.Kind == FolderKind.Socket)
                     .Select(folder => folder.HostPath)
             )
             .Concat(IsForeign(node, "CertificatePath") && node.Gateway.CertificatePath is not null ? ["HTTPS"] : [])

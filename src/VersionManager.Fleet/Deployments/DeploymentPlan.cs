@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Fleet.Deployments;
@@ -15,6 +16,9 @@ internal sealed record DeploymentPlan(
     IReadOnlyList<string> Warnings
 )
 {
+    /// <summary>The harms of the steps, which need consent.</summary>
+    public IReadOnlyList<Finding> Findings { get; init; } = [];
+
     /// <summary>Whether the file has folders or a worker host, without which a node must not start the version.</summary>
     public bool PreparesNodes { get; init; }
 

@@ -150,6 +150,7 @@ internal sealed class DeploymentPlanner
         return plan with
         {
             Problems = [.. checks.Problems(), .. _folders.Problems(plan, _reachable)],
+            Findings = [.. checks.Findings(), .. _folders.Findings(plan, _reachable)],
             Warnings = [.. checks.Warnings(), .. _folders.Warnings(plan)],
         };
     }

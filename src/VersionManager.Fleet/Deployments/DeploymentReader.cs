@@ -110,10 +110,9 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
         IReadOnlyList<FolderInfo> folders = node.Capabilities.Contains(Capability.HostFolders)
             ? await client.GetFoldersAsync(_application, cancellation).ConfigureAwait(false)
             : [];
-        IReadOnlyList<AppHealthInfo> health =
-            file.ProtectsFilesInMemory && node.Capabilities.Contains(Capability.SharedState)
-                ? await client.GetAppHealthAsync(_application, false, cancellation).ConfigureAwait(false)
-                : [];
+        IReadOnlyList<AppHealthInfo> health = node.Capabilities.Contains(Capability.SharedState)
+            ? await client.GetAppHealthAsync(_application, false, cancellation).ConfigureAwait(false)
+            : [];
         return new NodeState(snapshot)
         {
             Host = new DeployedHost(
@@ -128,9 +127,7 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
             Gateway = GatewayChanges.Of(gateways.FirstOrDefault(gateway => gateway.Application == _application)),
             Folders = [.. folders.Where(folder => folder.Application == _application)],
             CreatesFolders = node.Capabilities.Contains(Capability.SharedState),
-            HasFilesInMemory = health.Any(version =>
-                version.Version == snapshot.Active && version.Warning?.Contains(AppHealthInfo.FilesInMemory) == true
-            ),
+            Health = health,
         }.SeenBy(file);
     }
 

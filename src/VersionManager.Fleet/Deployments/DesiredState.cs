@@ -29,9 +29,6 @@ internal sealed record DesiredState(ReleaseManifest Release, RolloutOptions Opti
     /// <summary>The name of the only host that runs the worker; null for all.</summary>
     public string? WorkerHost { get; init; }
 
-    /// <summary>Whether files that a version has written outside its folders prevent its replacement.</summary>
-    public bool ProtectsFilesInMemory { get; init; }
-
     /// <summary>The names of the file's hosts, including those that the command does not select.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 

@@ -154,6 +154,9 @@ internal sealed class FleetDeployment(
         DeploymentPlan plan = DeploymentPlanner.Plan(file, observed);
         NodeState[] upgrading = plan.NodesOf(DeploymentAction.RollOut);
         preflight.Problems.AddRange(plan.Problems);
+        preflight.AddFindings(plan.Findings);
+        if (plan.Steps.Any(step => step.Action is DeploymentAction.RollOut or DeploymentAction.Start or DeploymentAction.GrantFolders))
+            preflight.AddFindings(await CheckFoldersAsync(observed, work).ConfigureAwait(false));
         preflight.SettingsRevision = plan.SettingsRevision;
         if (release.Source is not null && upgrading.Length > 0)
             preflight.Problems.Add($"Not all nodes run {file.Name}, and the folder lacks that release. Use -Version.");
@@ -170,6 +173,14 @@ internal sealed class FleetDeployment(
         preflight.Require([]);
         return new(observed, plan, null);
     }
+
+    private Task<Contracts.Findings.Finding[]> CheckFoldersAsync(ObservedState observed, FleetWork work) =>
+        new FolderSurvey(file.Release, file.Folders, work).FindAsync(
+            ReferencesOf(observed.Nodes.Where(node => node.Snapshot.Error is null)),
+            from name in file.Hosts.Except(file.Untagged).Except(observed.Nodes.Select(node => node.Name))
+            where NodeRegistry.Shared.Find(name) is { IsConnected: true }
+            select new NodeReference(name)
+        );
 
     private RolloutRecord? FindAbandoned(ObservedState observed) =>
         ReplacesRollout ? AbandonedRollout.Find(observed, file.Release.Version) : null;

@@ -1,5 +1,7 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Ssh;
 using static VersionManager.Fleet.Deployments.DeploymentAction;
 
@@ -8,6 +10,12 @@ namespace VersionManager.Fleet.Deployments;
 /// <summary>Compares the file's folders with the nodes', and finds the files that a deployment would hide. It is pure.</summary>
 internal sealed class FolderChanges(DesiredState file)
 {
+    public static readonly Rule FilesLeftOnHost = Rule.Warning(
+        Harm.Loss,
+        "The files in {path} would stay on {node}, in {hostPath}, and no other host would serve them.",
+        "Copy them to the other hosts first."
+    );
+
     private IReadOnlyList<string> Shared => file.Release.Shared ?? [];
 
     /// <summary>The file's folders that a node does not have yet.</summary>
@@ -48,12 +56,6 @@ internal sealed class FolderChanges(DesiredState file)
                 .Concat(Covered(node))
                 .Concat(Abandoned(node))
                 .Concat(upgrading.Contains(node) ? Dropped(node) : []);
-            if (node.HasFilesInMemory && upgrading.Concat(plan.NodesOf(Restart)).Contains(node))
-                losses = losses.Append(
-                    $"{node.Snapshot.Active} has written files that would be lost with its guest; Get-AppHealth names their "
-                        + "folders. Save them with Invoke-VmGuest, add the folders to Release.State, and deploy with "
-                        + "-AcceptDataLoss."
-                );
             return Blocked(node).Concat(file.Options.AcceptDataLoss ? [] : losses);
         }
     }
@@ -61,12 +63,6 @@ internal sealed class FolderChanges(DesiredState file)
     public IEnumerable<string> Warnings(DeploymentPlan plan)
     {
         NodeState[] starting = [.. plan.NodesOf(RollOut), .. plan.NodesOf(Start)];
-        IEnumerable<string> added = Shared
-            .Except(file.Folders.Keys)
-            .Where(path => file.Hosts.Count > 1 && starting.Any(node => SharedAt(node, path) is null));
-        foreach (string path in added)
-            yield return $"Each host has its own {path}, so a file is only on the host that wrote it. "
-                + "To share it between hosts, name a network file system in Folders.";
         IEnumerable<string> own = starting
             .SelectMany(node =>
                 node.Folders.Where(folder =>
@@ -83,13 +79,32 @@ internal sealed class FolderChanges(DesiredState file)
                 .Distinct()
         )
             yield return $"Until a host restarts, its new files go to the former folder. Afterwards, run on each host: {copy}";
-        foreach (NodeState node in plan.NodesOf(Drain))
-        {
-            foreach (
-                FolderInfo folder in node.Folders.Where(folder => folder is { HasFiles: true, IsActive: true, IsGranted: false })
+    }
+
+    /// <summary>The files that the steps would lose. The rollout's preflight checks find those of its own nodes.</summary>
+    public IEnumerable<Finding> Findings(DeploymentPlan plan, IReadOnlyList<NodeState> nodes)
+    {
+        IEnumerable<Finding> left =
+            from node in plan.NodesOf(Drain)
+            from folder in node.Folders
+            where folder is { HasFiles: true, IsActive: true, IsGranted: false } && node.Snapshot.LiveVersions.Any()
+            select FilesLeftOnHost.Of(folder.GuestPath, node, folder.HostPath);
+        return left.Concat(
+            UnsavedFiles.Of(
+                from node in nodes.Concat(plan.NodesOf(Drain))
+                from health in node.Health
+                where Ends(node, health.Version)
+                select (node.Name, health)
             )
-                yield return $"The files in {folder.GuestPath} stay on {node}, in {folder.HostPath}. No other host serves them.";
-        }
+        );
+
+        // The plan for -ReplaceRollout lacks the version that is rolled back first.
+        bool Ends(NodeState node, Version version) =>
+            node.Snapshot.Find(version) is not { } known
+            || plan.NodesOf(Drain).Contains(node)
+            || (version == file.Release.Version && plan.NodesOf(Restart).Contains(node))
+            || (version < file.Release.Version && plan.NodesOf(CleanUp).Concat(plan.NodesOf(Start)).Contains(node))
+            || (file.IsStandby(known) && plan.NodesOf(RestartStandbys).Contains(node));
     }
 
     /// <summary>Finds a state folder that had files before a deployment, and that its migrate hook has left empty.</summary>

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollbacks;
 using VersionManager.Fleet.Rollouts;
@@ -89,8 +90,8 @@ internal sealed record NodeState(NodeSnapshot Snapshot)
     /// <summary>Whether its daemon creates the folders of a deployment file.</summary>
     public bool CreatesFolders { get; init; }
 
-    /// <summary>Whether the active version has files that would be lost with its guest. Only read if the file asks.</summary>
-    public bool HasFilesInMemory { get; init; }
+    /// <summary>The health of its running versions, which names their unsaved files.</summary>
+    public IReadOnlyList<AppHealthInfo> Health { get; init; } = [];
 
     public DeploymentRecord? Record => Deployment?.Record;
 

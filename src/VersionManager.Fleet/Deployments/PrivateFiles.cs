@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Deployments;
@@ -7,6 +8,12 @@ namespace VersionManager.Fleet.Deployments;
 /// <param name="paths">Full paths, inside or outside it. Half of an SSH key stands for both halves.</param>
 internal sealed class PrivateFiles(string folder, IEnumerable<string> paths)
 {
+    public static readonly Rule PrivateKeyInRelease = Rule.Warning(
+        Harm.Access,
+        "The release includes the private key '{path}', which every node and the application could then use.",
+        "Add it to Release.Exclude."
+    );
+
     private const int MaximalLinks = 40;
     private const int LargestKey = 16 << 10;
 
@@ -33,14 +40,14 @@ internal sealed class PrivateFiles(string folder, IEnumerable<string> paths)
             .FirstOrDefault();
 
     /// <summary>The private keys near the top of a release, such as those of another environment's inventory.</summary>
-    public IEnumerable<string> KeysIn(ReleaseManifest release) =>
+    public IEnumerable<Finding> KeysIn(ReleaseManifest release) =>
         from file in release.Files
         where file.Size < LargestKey && file.Path.AsSpan().Count('/') <= 2
         let path = Path.Combine(folder, file.Path)
         where
             File.Exists(path)
             && File.ReadLines(path).FirstOrDefault()?.EndsWith("PRIVATE KEY-----", StringComparison.Ordinal) == true
-        select file.Path;
+        select PrivateKeyInRelease.Of(file.Path) with { Subjects = [file.Path] };
 
     // The path without symbolic links.
     private static string Real(string path, int links = 0)

@@ -1,4 +1,7 @@
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
+using VersionManager.Fleet.Publishing;
 
 namespace VersionManager.Fleet.Handovers;
 
@@ -30,6 +33,23 @@ internal static class HandoverGroup
             work.Fail(error, error.Node);
         }
         return null;
+    }
+
+    /// <summary>Whether the guests that the handovers stop have no unsaved files; otherwise an error says so.</summary>
+    public static async Task<bool> KeepsFilesAsync(IEnumerable<PlannedHandover> plans, FleetWork work)
+    {
+        List<Finding> findings = [];
+        foreach (var same in plans.Where(plan => plan.Request.Kind != HandoverKind.Import).GroupBy(plan => plan.Application))
+        {
+            IEnumerable<NodeReference> nodes = same.Select(plan => new NodeReference(plan.Node));
+            findings.AddRange(await UnsavedFiles.FindAsync(work, nodes, same.Key, Stops).ConfigureAwait(false));
+
+            bool Stops(string node, Version version) =>
+                same.Any(plan =>
+                    plan.Node.Name == node && (plan.Request.Kind == HandoverKind.Export || plan.Request.Version == version)
+                );
+        }
+        return work.Allows(NodeNames.Of(plans.Select(plan => plan.Node.Name)), findings);
     }
 
     private static void RequireOneRelease(PlannedHandover[] plans)

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Signing;
 using VersionManager.Fleet.Releases;
@@ -10,6 +11,12 @@ internal sealed class Publication(ReleaseFolder folder, FleetWork work)
 {
     /// <summary>How many nodes may run unsigned releases without comment. A few nodes are for trying the module out.</summary>
     public const int MostUnsigned = 10;
+
+    public static readonly Rule FleetUnsigned = Rule.Warning(
+        Harm.Access,
+        "{count} nodes run any release that reaches them, even an unsigned one.",
+        "Name the trusted publishers with Install-VmNode -AllowedSigner."
+    );
 
     private readonly ReleaseManifest _release = folder.Manifest;
 
@@ -29,13 +36,7 @@ internal sealed class Publication(ReleaseFolder folder, FleetWork work)
                 (_, error) => work.Output.WriteVerbose(error.Message)
             )
             .ConfigureAwait(false);
-        if (unsigned <= MostUnsigned)
-            return true;
-        string message =
-            $"Nothing was published: {unsigned} nodes run any release that reaches them, even an unsigned one. "
-            + "Name the trusted publishers with Install-VmNode -AllowedSigner, or use -Force.";
-        work.Fail(new NodeException(NodeErrorKind.FleetUnsigned, string.Join<NodeReference>(", ", nodes), message), null);
-        return false;
+        return work.Allows(NodeNames.Of(nodes), FleetUnsigned.When(unsigned > MostUnsigned, unsigned), NodeErrorKind.FleetUnsigned);
     }
 
     /// <summary>Checks the daemons. An unreachable node passes, and fails when the release is sent.</summary>

@@ -235,7 +235,7 @@ internal sealed record RollbackPlan(
             NodeErrorKind.NoOlderVersion,
             names,
             $"{names} would be left with nothing: no version of {application} older than {from} runs there, and going back spreads to "
-                + $"every node. {way}, or stop {from} anyway with Stop-AppVersion {application} {from} -Force."
+                + $"every node. {way}, or run Stop-AppVersion {application} {from} -Accept StopsApplication."
         );
     }
 

@@ -2,6 +2,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Cutovers;
+using VersionManager.Fleet.Publishing;
 
 namespace VersionManager.Fleet.Rollbacks;
 
@@ -65,6 +66,8 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
             return null;
         if (!await new SigningCheck(options.Signer, work).AllowsAsync(application, affected).ConfigureAwait(false))
             return null;
+        if (!HasLock && !await KeepsFilesAsync(plan).ConfigureAwait(false))
+            return null;
         foreach (NodeReference node in plan.Absent)
         {
             string message = $"no version of {application} runs or is upgrading there. Get-AppVersion shows its versions.";
@@ -113,6 +116,14 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
             await node.Client.CancelSwitchAsync(application, work.Cancellation).ConfigureAwait(false);
         }
     }
+
+    private Task<bool> KeepsFilesAsync(RollbackPlan plan) =>
+        UnsavedFiles.AllowAsync(
+            work,
+            plan.Nodes.Select(step => step.Node),
+            plan.Application,
+            (node, version) => version == plan.From || plan.Restarts.Any(step => step.Node.Name == node && step.To == version)
+        );
 
     // A node that cannot tell must not block a rollback.
     private async Task<Dictionary<NodeReference, RolloutStatus>> ReadRolloutsAsync(TrafficSurvey survey)

@@ -28,6 +28,20 @@ internal sealed record FleetWork(IWorkOutput Output, int Throttle, CancellationT
             Output.WriteWarning($"{node}: {warning}");
     }
 
+    /// <summary>As <see cref="Require"/>, for findings that name their nodes. It reports the error instead of throwing it.</summary>
+    public bool Allows(string target, IEnumerable<Finding> findings, NodeErrorKind kind = NodeErrorKind.HarmNotAccepted)
+    {
+        Finding[] all = Consent.Judge(findings.Distinct());
+        if (all.Texts(Severity.Refusal) is [_, ..] refusals)
+        {
+            Fail(new NodeException(kind, target, $"Nothing was changed: {string.Join(' ', refusals)}"), target);
+            return false;
+        }
+        foreach (string warning in all.Texts(Severity.Warning))
+            Output.WriteWarning(warning);
+        return true;
+    }
+
     /// <summary>Reports an error, after which the workflow continues.</summary>
     public void Fail(Exception error, object? target)
     {

@@ -76,7 +76,7 @@ internal sealed class RecordSigner(string? keyFile)
     {
         if (!HasKey || !request.Obsolete)
             return request;
-        // Scripts use Force to skip the confirmation, so it alone does not permit ending the application.
+        // A script may give its consent for every version that it stops, so that alone does not end the application.
         bool endsApplication =
             request.Force
             && !(await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false)).Any(other =>

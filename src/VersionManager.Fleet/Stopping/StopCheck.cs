@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Health;
+using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Signing;
 
 namespace VersionManager.Fleet.Stopping;
@@ -8,6 +10,29 @@ namespace VersionManager.Fleet.Stopping;
 /// <summary>Checks whether a version may be stopped, and warns about the consequences, before any node is changed.</summary>
 internal sealed class StopCheck(Version version, StopVersionRequest request, FleetWork work)
 {
+    public static readonly Rule UnknownVersion = Rule.Warning(
+        Harm.WrongResult,
+        "No node of {nodes} has {version}. They have {known}. Marking it obsolete would keep it from every node permanently."
+    );
+
+    public static readonly Rule SuccessorUnhealthy = Rule.Warning(
+        Harm.Access,
+        "{problem} Without {version}, nothing would serve them.",
+        "Fix that, or go back with Undo-AppUpgrade."
+    );
+
+    /// <summary>Without the cutover strategy, each node finds this for itself.</summary>
+    public static readonly Rule StopsApplication = Rule.Warning(
+        Harm.Access,
+        "{version} is active on {nodes} and holds the data. No other version can take its clients without a cutover."
+    );
+
+    public static readonly Rule NoFinalMigration = Rule.Warning(
+        Harm.Loss,
+        "{version} is not running on {nodes}, so it gets no final migration there, and the newer version may lack its last writes.",
+        "Start it first with New-VmGuest."
+    );
+
     private const int MaximalWarnings = 5;
 
     /// <summary>Queries the nodes and writes the warnings. Returns null, after an error, if the version must not be
@@ -21,7 +46,14 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
             request.Obsolete && !await new SigningCheck(signer, work).AllowsAsync(application, survey.Nodes).ConfigureAwait(false)
         )
             return null;
-        await WarnAsync(application, [.. survey.Nodes.Where(node => node.MayServe(version))]).ConfigureAwait(false);
+        NodeTraffic[] serving = [.. survey.Nodes.Where(node => node.MayServe(version))];
+        Finding[] files = await UnsavedFiles
+            .FindAsync(work, survey.Nodes.Select(node => node.Node), application, (_, other) => other == version)
+            .ConfigureAwait(false);
+        string[] down = request is { Obsolete: true, SkipMigration: false, RemoveState: false } ? NodesWhereDown(serving) : [];
+        if (!work.Allows(application, [.. files, .. NoFinalMigration.When(down.Length > 0, $"{application} {version}", down)]))
+            return null;
+        await WarnAsync(application, serving).ConfigureAwait(false);
         return survey;
     }
 
@@ -30,15 +62,11 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
         // A node that cannot be asked cannot be told to stop either, which is reported then.
         foreach ((_, Exception failure) in survey.Failures)
             work.Output.WriteVerbose(failure.Message);
+        string name = $"{survey.Application} {version}";
         string? unserved = FindUnserved(survey, version);
-        if ((UnknownVersion(survey) ?? ActiveVersion(survey) ?? LastResort(survey, unserved)) is { } error)
-        {
-            work.Fail(error, $"{survey.Application} {version}");
-            return false;
-        }
-        if (unserved is not null)
-            work.Output.WriteWarning(unserved);
-        return true;
+        return AllowsVersion(survey)
+            && AllowsActive(survey)
+            && work.Allows(name, SuccessorUnhealthy.When(unserved is not null, unserved, name), NodeErrorKind.SuccessorUnhealthy);
     }
 
     /// <summary>Says where a version was replaced, and only unhealthy ones would be left without it; null if nowhere.</summary>
@@ -60,7 +88,7 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
             : null;
     }
 
-    /// <summary>Warns where the version is in use, and where it will miss its final migration.</summary>
+    /// <summary>Warns where the version is in use.</summary>
     private async Task WarnAsync(string application, NodeTraffic[] nodes)
     {
         ConcurrentQueue<string> uses = new();
@@ -83,68 +111,49 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
             work.Output.WriteWarning(
                 $"{application} {version} is in use on {uses.Count - MaximalWarnings} more nodes; Get-AppUsage shows by whom."
             );
-        if (request is { Obsolete: true, SkipMigration: false } && NodesWhereDown(nodes) is { Length: > 0 } down)
-            work.Output.WriteWarning(
-                $"{application} {version} is not running on {string.Join(", ", down)}, so it gets no final migration there. "
-                    + "If it has writes that the newer version lacks, start it first with New-VmGuest."
-            );
     }
 
-    private NodeException? LastResort(TrafficSurvey survey, string? unserved) =>
-        unserved is null || request.Force
-            ? null
-            : new NodeException(
-                NodeErrorKind.SuccessorUnhealthy,
-                survey.Names,
-                $"Nothing was changed: {unserved} Fix that, go back with Undo-AppUpgrade, or stop {version} anyway with -Force."
-            );
-
     // A typing error must not make a version obsolete on the whole fleet.
-    private NodeException? UnknownVersion(TrafficSurvey survey)
+    private bool AllowsVersion(TrafficSurvey survey)
     {
         Version[] known = TrafficSurvey.VersionsOf(survey.Nodes);
-        if (request.Force || survey.Nodes.Count == 0 || known.Contains(version))
-            return null;
-        string names = survey.Names;
-        return new NodeException(
-            NodeErrorKind.VersionNotFound,
-            names,
-            $"No node of {names} has {survey.Application} {version}, and nothing was changed. "
-                + (
-                    known.Length == 0
-                        ? $"They have no version of {survey.Application}."
-                        : $"They have {string.Join<Version>(", ", known)}."
-                )
-                + (request.Obsolete ? " To mark a version obsolete before it comes to any node, use -Force." : "")
-        );
+        if (survey.Nodes.Count == 0 || known.Contains(version))
+            return true;
+        string name = $"{survey.Application} {version}";
+        string others = known is [] ? $"no version of {survey.Application}" : string.Join<Version>(", ", known);
+        if (request.Obsolete)
+            return work.Allows(name, [UnknownVersion.Of(survey.Names, name, others)], NodeErrorKind.VersionNotFound);
+        string message = $"Nothing was changed: no node of {survey.Names} has {name}. They have {others}.";
+        work.Fail(new NodeException(NodeErrorKind.VersionNotFound, survey.Names, message), name);
+        return false;
     }
 
     // The tombstone would spread from a node that has switched to one that has not.
-    private NodeException? ActiveVersion(TrafficSurvey survey)
+    private bool AllowsActive(TrafficSurvey survey)
     {
+        string name = $"{survey.Application} {version}";
         string names = string.Join(", ", survey.Admitted.Where(node => node.HoldsData(version)));
+        if (names.Length == 0)
+            return true;
         bool isLast = !survey
             .Nodes.SelectMany(node => node.Versions)
             .Any(other => other.Version != version && other.State is AppVersionState.Running or AppVersionState.Upgrading);
-        bool isTemporary = request is { Obsolete: false, RemoveState: false };
-        if (names.Length == 0 || (request.Force && (isLast || isTemporary)))
-            return null;
-        string advice = isLast
-            ? "No other version is running. To stop the application, use -Force."
-            : "Move its clients first with Switch-AppVersion or Undo-AppUpgrade. "
-                + "To stop the whole application, stop the other versions first.";
-        return new NodeException(
-            NodeErrorKind.CutoverRequired,
-            names,
-            $"Nothing was changed: {survey.Application} {version} is active on {names} and holds the data. {advice}"
-        );
+        if (isLast || request is { Obsolete: false, RemoveState: false })
+            return work.Allows(name, [StopsApplication.Of(name, names)], NodeErrorKind.CutoverRequired);
+        string message =
+            $"Nothing was changed: {name} is active on {names} and holds the data. "
+            + "Move its clients first with Switch-AppVersion or Undo-AppUpgrade. "
+            + "To stop the whole application, stop the other versions first.";
+        work.Fail(new NodeException(NodeErrorKind.CutoverRequired, names, message), name);
+        return false;
     }
 
-    /// <summary>The nodes on which the version does not run, while a newer one does.</summary>
+    /// <summary>The nodes on which the version has state and does not run, while a newer one does.</summary>
     private string[] NodesWhereDown(NodeTraffic[] nodes) =>
         [
             .. from node in nodes
             where node.StateOf(version) is AppVersionState.Available or AppVersionState.Upgrading or AppVersionState.Failed
+            where node.Versions.Any(known => known.Version == version && known.StatePath is not null && !known.IsRestartable)
             where node.Versions.Any(newer => newer.Version > version && newer.State == AppVersionState.Running)
             select node.Name,
         ];

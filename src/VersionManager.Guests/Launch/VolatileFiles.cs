@@ -11,8 +11,9 @@ public static partial class VolatileFiles
     /// <summary>The link in a layer's folder that names the guest's folder which it covers.</summary>
     internal const string MountLink = "mount";
 
+    internal const int MaximalDepth = 32;
+
     private const int MaximalEntries = 50_000,
-        MaximalDepth = 32,
         MaximalFolders = 3;
 
     /// <summary>The first few folders, as the guest names them, in which it has written a file since a given time. Empty if the
@@ -25,22 +26,31 @@ public static partial class VolatileFiles
         );
 
     /// <summary>Whether a folder's name says that clients will not miss its files.</summary>
-    public static bool IsDisposable(string folder) =>
-        folder.Split('/').Any(name => name is "tmp" or "temp" or "log" or "logs" or "cache" or ['.', ..]);
+    public static bool IsDisposable(string folder) => DisposableFolder().IsMatch(folder);
+
+    /// <summary>Whether an entry is a file with new content, other than a log or a program's note to itself. Sockets, pipes and
+    /// the markers of deleted files have no length.</summary>
+    internal static bool HasData(FileSystemInfo entry, DateTimeOffset since) =>
+        entry is FileInfo { Exists: true, Length: > 0, LinkTarget: null }
+        && entry.LastWriteTimeUtc > since
+        && !DisposableFile().IsMatch(entry.Name);
+
+    /// <summary>The upper folder of each overlay, and the guest's folder that it covers.</summary>
+    internal static IEnumerable<(string Upper, string Mount)> LayersIn(string layers) =>
+        from layer in Directory.GetDirectories(layers)
+        // The guest can write to the other folders here, and so could make a link of that name.
+        where Path.GetFileName(layer).All(char.IsAsciiDigit)
+        let mount = new FileInfo($"{layer}/{MountLink}").LinkTarget
+        where mount is not null
+        select ($"{layer}/upper", mount);
 
     internal static string[] FindFolders(string layers, DateTimeOffset since, bool isRecipe, int entries = MaximalEntries)
     {
         SortedSet<string> found = new(StringComparer.Ordinal);
         try
         {
-            foreach (string layer in Directory.GetDirectories(layers))
-            {
-                // The guest can write to the other folders here, and so could make a link of that name.
-                if (
-                    Path.GetFileName(layer).All(char.IsAsciiDigit) && new FileInfo($"{layer}/{MountLink}").LinkTarget is { } mount
-                )
-                    Scan($"{layer}/upper", mount, depth: 0);
-            }
+            foreach ((string upper, string mount) in LayersIn(layers))
+                Scan(upper, mount, depth: 0);
             Scan($"{layers}/tmp", "/tmp", depth: 0);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
@@ -67,15 +77,15 @@ public static partial class VolatileFiles
                     continue;
                 if (entry is DirectoryInfo)
                     subfolders.Add(entry.Name);
-                // Sockets, pipes and the markers of deleted files have no length.
-                else if (entry is FileInfo { Exists: true, Length: > 0, LinkTarget: null } && entry.LastWriteTimeUtc > since)
+                else if (HasData(entry, since))
                 {
                     // A folder stands for its subfolders.
                     if (found.Add(guestPath) && guestPath != "/")
                         return;
                 }
             }
-            foreach (string name in subfolders)
+            // A large cache must not use up the entries before the data is found.
+            foreach (string name in subfolders.OrderBy(name => IsDisposable(Path.Join(guestPath, name))))
                 Scan(folder.PathOf(name), Path.Join(guestPath, name), depth + 1);
         }
     }
@@ -85,4 +95,17 @@ public static partial class VolatileFiles
             + @"|(^|[-_.])cache($|[-_.])|\.(pid|lock|lck|tmp|so)$"
     )]
     private static partial Regex RuntimeFile();
+
+    // Other hidden folders can have a program's whole database.
+    [GeneratedRegex(
+        @"^/run(/|$)|/(te?mp|logs?|pids|sessions|templates_c|__pycache__|([^/]*[-_.])?caches?([-_.][^/]*)?|framework/views|tomcat[^/]*/work"
+            + @"|\.(next|nuxt|npm|yarn|pm2|bundle|gem|gradle|m2|dotnet|aspnet|nuget|java|oracle_jre_usage|pki|fontconfig"
+            + @"|gunicorn|turbo|vite|config/(configstore|matplotlib|chromium|google-chrome)))(/|$)",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture
+    )]
+    private static partial Regex DisposableFolder();
+
+    // A log whose name is a number has the writes of a store such as LevelDB.
+    [GeneratedRegex(@"(?<!^\d+)\.(log(\.\d+)?|pid|lock|lck|tmp|pyc|cache)$|^(\.\w*history|\.lesshst|\.viminfo|\.wget-hsts|nohup\.out)$")]
+    private static partial Regex DisposableFile();
 }

@@ -158,10 +158,10 @@ Describe 'Stop-AppVersion after a cutover' -Tag Unit {
         Get-Change | Should -Be stop, stop
     }
 
-    It 'stops the last version only with -Force' {
+    It 'stops the last version only with consent' {
         Set-FakeCutover $nodes
         Set-FakeAnswer $nodes 'GET /v1/versions' (New-FakeList versions @{})
-        Assert-OneError CutoverRequired Stop-AppVersion { $names | Stop-AppVersion web 1.0 -Confirm:$false }
-        ($names | Stop-AppVersion web 1.0 -Force).State | Should -Be Obsolete, Obsolete
+        Assert-OneError CutoverRequired Stop-AppVersion { $names | Stop-AppVersion web 1.0 -Force }
+        ($names | Stop-AppVersion web 1.0 -Force -Accept StopsApplication).State | Should -Be Obsolete, Obsolete
     }
 }

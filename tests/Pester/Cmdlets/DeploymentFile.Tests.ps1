@@ -149,6 +149,15 @@ Describe 'A deployment file' -Tag Unit {
         "$((Invoke-Deployment ($plan + @{ UpdateSecret = 'TOKEN' })).Lines)" | Should -BeLike '*Set the secret TOKEN*'
     }
 
+    It 'ships a private key only with consent to that file' {
+        Set-File
+        Set-Content -LiteralPath "$folder/tls.key" '-----BEGIN PRIVATE KEY-----'
+        $plan = @{ Version = '2.0'; WhatIf = $true }
+
+        "$((Invoke-Deployment $plan).Errors)" | Should -BeLike 'Nothing was changed*-Accept PrivateKeyInRelease:tls.key*'
+        (Invoke-Deployment ($plan + @{ Accept = 'PrivateKeyInRelease:tls.key' })).Errors | Should -BeNullOrEmpty
+    }
+
     It 'names a key of Install that an installed daemon lacks' {
         Set-File -More "Install = @{ MetricsListen = '127.0.0.1:9477'; IPv6 = `$false }"
 

@@ -54,19 +54,19 @@ Describe 'Stop-AppVersion of a version that no node has' -Tag Unit {
 
     It 'marks nothing, and says which there are' {
         $raised = Assert-OneError VersionNotFound Stop-AppVersion -Category ObjectNotFound -Target 'web 9.9' -PassThru {
-            Stop-AppVersion web 9.9 -Node $name -Confirm:$false
+            Stop-AppVersion web 9.9 -Node $name -Force -Accept StopsApplication, SuccessorUnhealthy
         }
 
-        "$raised" | Should -BeLike "No node of $name has web 9.9*They have 2.0, 1.0.*-Force*"
+        "$raised" | Should -BeLike "*No node of $name has web 9.9*They have 2.0, 1.0.*-Accept UnknownVersion*"
         Get-FakeRequest $node -Changing | Should -BeNullOrEmpty
     }
 
-    It 'marks it with -Force, which keeps it away' {
+    It 'marks it with consent, which keeps it away' {
         Set-FakeAnswer $node 'POST /v1/versions/web/9.9/stop' $null -Then @{
             'GET /v1/versions' = New-FakeList versions @{ version = '9.9'; state = 'Obsolete' }
         }
 
-        (Stop-AppVersion web 9.9 -Node $name -Force).State | Should -Be Obsolete
+        (Stop-AppVersion web 9.9 -Node $name -Force -Accept UnknownVersion).State | Should -Be Obsolete
     }
 }
 

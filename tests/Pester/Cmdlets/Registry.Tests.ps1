@@ -213,7 +213,7 @@ Describe 'A registry with a token service, and storage that breaks each first do
 }
 
 Describe 'A pulled image on a node' -Tag Integration {
-    AfterAll { $null = Stop-AppVersion pulled 1.0 -Node $fleet.Nodes[0] -Force -DrainSec 0 }
+    AfterAll { $null = Stop-AppVersion pulled 1.0 -Node $fleet.Nodes[0] -Force -Accept Access, Loss, WrongResult -DrainSec 0 }
 
     It 'runs, and shows its digest' {
         New-AppRelease "$folder/served" pulled 1.0 /busybox, httpd, '-f', '-p', 7331 -Port tcp/7331 -Image "$open/shop:1" |

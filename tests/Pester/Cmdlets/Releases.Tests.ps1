@@ -203,11 +203,11 @@ Describe 'Releases' -Tag Unit {
                 Set-FakeAnswer $fleet 'POST /v1/releases' '{"application":"web","version":"2.0","missing":[]}'
 
                 Assert-OneError FleetUnsigned Publish-AppVersion -Category SecurityError {
-                    Publish-AppVersion $folder -Node $fleet.name
+                    Publish-AppVersion $folder -Node $fleet.name -Force
                 }
                 Get-FakeRequest $fleet -Like 'POST *' | Should -BeNullOrEmpty
 
-                Publish-AppVersion $folder -Node $fleet.name -Force | Should -HaveCount 11
+                Publish-AppVersion $folder -Node $fleet.name -Accept FleetUnsigned 3>$null | Should -HaveCount 11
                 Publish-AppVersion $folder -Node $fleet.name[0..9] | Should -HaveCount 10
             }
             finally { Stop-FakeNode $fleet }

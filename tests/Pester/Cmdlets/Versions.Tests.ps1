@@ -27,13 +27,24 @@ Describe 'Stop-AppVersion' -Tag Unit {
             '{"drainSeconds":2,"obsolete":true,"removeState":false,"force":false,"skipMigration":false}')
     }
 
-    It 'needs -Force if only an unhealthy version would be left' {
+    It 'needs consent if only an unhealthy version would be left' {
         $both = New-FakeList versions @{}, @{ version = '2.0'; health = 'Unhealthy'; reason = 'Its port is taken.' }
         Set-FakeAnswer $node 'GET /v1/versions' $both, $both, $obsolete
 
-        Assert-OneError SuccessorUnhealthy Stop-AppVersion { Stop-AppVersion web 1.0 -Node $name -Confirm:$false }
+        Assert-OneError SuccessorUnhealthy Stop-AppVersion { Stop-AppVersion web 1.0 -Node $name -Force }
         Get-FakeRequest $node -Changing | Should -BeNullOrEmpty
-        (Stop-AppVersion web 1.0 -Node $name -Force 3>&1)[0] | Should -BeLike '*2.0 does not serve clients*port is taken.'
+        (Stop-AppVersion web 1.0 -Node $name -Force -Accept SuccessorUnhealthy 3>&1)[0] |
+            Should -BeLike '*2.0 does not serve clients*port is taken.*'
+    }
+
+    It 'lets a node stop its last version <Forced> with <Accept>' -ForEach @(
+        @{ Accept = 'UnknownVersion'; Forced = $false }, @{ Accept = 'StopsApplication'; Forced = $true }
+    ) {
+        Set-FakeAnswer $node 'GET /v1/versions' $running, $obsolete
+
+        $null = Stop-AppVersion web 1.0 -Node $name -Force -Accept $Accept
+
+        ((Get-FakeRequest $node -Changing).body | ConvertFrom-Json).force | Should -Be $Forced
     }
 
     It 'says that the state could not be migrated' {

@@ -20,8 +20,8 @@ BeforeDiscovery {
             Advice = 'Get-StateMigration'
         }
         @{
-            Name = 'Stop-AppVersion'; With = $version + @{ Force = $true }; Held = 'POST /v1/versions/web/2.0/stop'
-            Advice = 'Get-AppVersion'
+            Name = 'Stop-AppVersion'; With = $version + @{ Force = $true; Accept = 'UnknownVersion', 'StopsApplication' }
+            Held = 'POST /v1/versions/web/2.0/stop'; Advice = 'Get-AppVersion'
         }
         @{ Name = 'Switch-AppVersion'; With = $version; Held = 'POST /v1/traffic/web/switch'; Advice = 'web 2.0 again' }
         @{ Name = 'Sync-AppVersion'; With = $version; Held = 'POST /v1/upgrades'; Advice = 'Get-AppUpgrade' }

@@ -111,10 +111,12 @@ Describe 'A site from an image with a volume' -Tag DataSafety {
     It 'is deployed from the generated file, with the files of the image' {
         $site.Active = 1
 
-        $result = Invoke-Run $ci (Get-NextVersion)
+        $first = Get-NextVersion
+        "$((Invoke-Run $ci $first).Errors)" | Should -BeLike 'Nothing was changed*its own /srv/uploads*-Accept FolderPerHost*'
+
+        $result = Invoke-Run $ci ($first + @{ Accept = 'FolderPerHost' })
 
         $result.Errors | Should -BeNullOrEmpty
-        "$($result.Warnings)" | Should -BeLike '*Each host has its own /srv/uploads*'
         (Get-Page $n2 /uploads/logo).Text | Should -Be shop
         Assert-Site
     }
@@ -155,7 +157,7 @@ Describe 'A site from an image with a volume' -Tag DataSafety {
     It 'adds a host and places the worker from a fresh checkout' {
         $site.Hosts, $site.Top = $addresses, "WorkerHost = '$n2'"
 
-        Assert-Run $developer
+        Assert-Run $developer @{ Accept = 'FolderPerHost' }
 
         Get-WorkerHost | Should -Be $n2
     }
@@ -209,9 +211,69 @@ Describe 'A site from an image with a volume' -Tag DataSafety {
         "$((Invoke-Run $developer).Errors)" | Should -BeLike '*is in /var/lib/vmproxy/shared/shop/srv_uploads*'
         Invoke-VmTestbedCommand $machines 'cd /var/lib; mkdir shop; cp -a vmproxy/shared/shop/srv_uploads shop/uploads'
 
-        Assert-Run $developer @{ AcceptDataLoss = $true }
+        "$((Invoke-Run $developer @{ AcceptDataLoss = $true }).Errors)" | Should -BeLike '*-Accept FolderPerHost*'
+
+        Assert-Run $developer @{ AcceptDataLoss = $true; Accept = 'FolderPerHost' }
 
         Invoke-VmTestbedCommand $machines[2] 'ls /var/lib/shop/uploads' | Should -Contain ($site.Uploads[-1] -replace '.*/')
+    }
+}
+
+Describe 'A site from an image without a volume' -Tag DataSafety {
+    BeforeAll {
+        New-SiteImage "$TestDrive/plain.tar" -Volume ''
+        $wiki = "$TestDrive/wiki"
+        $null = New-AppDeployment $wiki $n2 -Image "$TestDrive/plain.tar" -ListenPort 82 -KeyFolder "$TestDrive/keys" 6>$null
+        $file = Get-Content "$wiki/deploy.psd1"
+        $on = @{ Node = $n2; Force = $true; ErrorAction = 'Stop' }
+
+        function Invoke-Wiki([hashtable] $With, [string[]] $Hosts = $n2) {
+            $file -replace "HostName = '.*'", "HostName = '$($Hosts -join "', '")'; $login" | Set-Content "$wiki/deploy.psd1"
+            $arguments = @{ Path = $wiki; ObserveSec = 0; DrainSec = 1; MaxLatencyRatio = 1e6 } + $With
+            "$((Invoke-InSession { param($Arguments) Invoke-AppUpgrade @Arguments } -ArgumentList $arguments).Errors)"
+        }
+
+        function Send-Photo([string] $Name) { curl -fsS --noproxy '*' -d $Name "http://${n2}:82/cgi-bin/put?$Name" }
+    }
+
+    It 'keeps its uploads by refusing the next version' {
+        Invoke-Wiki @{ Version = '1.0' } | Should -BeNullOrEmpty
+        Send-Photo first | Should -Be stored
+
+        Invoke-Wiki @{ Version = '2.0' } | Should -BeLike 'Nothing was changed*files to /srv/uploads*-Accept FilesInMemory*'
+
+        (Get-Page "${n2}:82" /uploads/first).Text | Should -Be first
+    }
+
+    It 'refuses a rollback too, and saves the uploads of a version that is rolled back' {
+        Invoke-Wiki @{ Version = '2.0'; Accept = 'FilesInMemory' } | Should -BeNullOrEmpty
+        Send-Photo second | Should -Be stored
+        { Undo-AppUpgrade wiki 2.0 @on } | Should -Throw '*-Accept FilesInMemory*'
+
+        $null = Undo-AppUpgrade wiki 2.0 @on -Accept FilesInMemory 3>$null
+
+        $read = 'cat /var/lib/vmproxy/shared/wiki/unsaved-2.0-*/srv/uploads/second; true'
+        Wait-Until { (Invoke-VmTestbedCommand $machines[1] "exec 2>/dev/null; $read") -eq 'second' } -Because 'it is saved'
+        "$(Invoke-VmTestbedCommand $machines[1] 'vmproxy status')" | Should -BeLike '*/wiki/unsaved-2.0-* has the files*'
+    }
+
+    It 'refuses a new host that lacks a granted folder' {
+        $null = Invoke-VmTestbedCommand $machines[1] 'install -d -o 4711 /var/lib/photos'
+        Set-AppFolder wiki Shared /var/lib/photos -GuestPath /srv/uploads -Node $n2 3>$null
+
+        Invoke-Wiki @{} $n2, $n3 | Should -BeLike "*$n3 would start without the folder /srv/uploads*-Accept FolderMissing*"
+    }
+
+    It 'starts no release without its migration' {
+        $signing = @{ SigningKey = "$TestDrive/keys/vm-publisher"; Strategy = 'Single'; MigrationStart = 'Once' }
+        $folder = (New-Item "$TestDrive/once/index.html" -Value once -Force).DirectoryName
+        $null = New-AppRelease $folder once 1.0 -Start /bin/sleep, 86000 -MigrateHook /bin/true @signing
+        $refusal = '*Invoke-AppUpgrade*-Accept MigrationSkipped*'
+
+        { Publish-AppVersion $folder @on } | Should -Throw $refusal
+        $null = Publish-AppVersion $folder -NoStart @on
+        { New-VmGuest once 1.0 -Node $n2 -ErrorAction Stop } | Should -Throw $refusal
+        { Sync-AppVersion once 1.0 -Node $n2 -ErrorAction Stop } | Should -Throw $refusal
     }
 }
 

@@ -38,7 +38,7 @@ BeforeAll {
 
 AfterAll {
     $null = Stop-AppRollout split -Node $node -Confirm:$false
-    $null = Stop-AppVersion split 1.0 -Node $node -Force -DrainSec 0 -Confirm:$false
+    $null = Stop-AppVersion split 1.0 -Node $node -Force -Accept Access, Loss, WrongResult -DrainSec 0
 }
 
 Describe 'A canary of 30 %' -Tag Integration {

@@ -46,7 +46,7 @@ for (my `$n = 0; ; `$n++) {
 Describe 'The firewall rule of docs/guides/several-sites.md' -Tag Integration {
     AfterAll {
         $null = Invoke-TestNode 0 'nft delete table inet sites' -AllowFailure
-        $null = Stop-AppVersion walled 1.0 -Node $nodes[0] -DrainSec 0 -Force
+        $null = Stop-AppVersion walled 1.0 -Node $nodes[0] -DrainSec 0 -Force -Accept Access, Loss, WrongResult
     }
 
     It "closes a gateway's port to all but the node" {
@@ -93,7 +93,7 @@ Describe 'A node whose firewall is flushed' -Tag Long {
 
     AfterAll {
         foreach ($node in $nodes) {
-            Stop-AppVersion -Node $node -Application asker -Version 1.0 -DrainSec 0 -Force -Confirm:$false `
+            Stop-AppVersion -Node $node -Application asker -Version 1.0 -DrainSec 0 -Force -Accept Access, Loss, WrongResult `
                 -WarningAction SilentlyContinue
         }
     }

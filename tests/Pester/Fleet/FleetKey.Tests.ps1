@@ -39,7 +39,7 @@ BeforeAll {
 
 AfterAll {
     foreach ($version in '1.0', '2.0') {
-        $null = Stop-AppVersion member $version -Node $members -Force -DrainSec 0 -Confirm:$false
+        $null = Stop-AppVersion member $version -Node $members -Force -Accept Access, Loss, WrongResult -DrainSec 0
     }
     $null = Install-VmNode $fleet.Nodes -FleetKey $key -Accept FleetKeyReplaced @daemon
 }
@@ -81,7 +81,7 @@ Describe 'A fleet' -Tag Integration {
 
     It 'gives an earlier peer with another key no release, and takes neither its tombstones nor its releases' {
         # Before a node fetches a version, it exchanges tombstones with the source.
-        $null = Stop-AppVersion member 1.0 -Node $stranger -RemoveState -Force -Confirm:$false
+        $null = Stop-AppVersion member 1.0 -Node $stranger -RemoveState -Force -Accept StopsApplication
         Assert-NotFetched $stranger 2.0 -Source 0 -Reason '*does not prove*'
         $null = Publish-AppVersion (New-EchoRelease 3.0) -Node $stranger -NoStart
         Assert-NotFetched $members[0] 3.0 -Source 2 -Reason '*does not prove*'

@@ -17,7 +17,8 @@ BeforeAll {
         Invoke-VmGuest kv $Version -Node $node -Command sh, -c, "($Command) 2>&1 || true"
     }
     function Stop-Kv([string] $Version, [switch] $RemoveState) {
-        Stop-AppVersion kv $Version -Node $node -NotObsolete -DrainSec 0 -Force -RemoveState:$RemoveState -WarningAction Ignore
+        Stop-AppVersion kv $Version -Node $node -NotObsolete -DrainSec 0 -Force `
+            -Accept Access, Loss, WrongResult -RemoveState:$RemoveState -WarningAction Ignore
     }
     function Start-Kv([string] $Version) { New-VmGuest kv $Version -Node $node -ErrorAction Stop }
     function Assert-NoStart([string] $Reason) {

@@ -36,7 +36,7 @@ ln -s ../first.pem live/fullchain.pem; ln -s ../first.key live/privkey.pem
 }
 
 # A running release with a strategy would block the downgrades of other tests.
-AfterAll { $null = Stop-AppVersion secure 1.0 -Node $node -DrainSec 0 -Force -WarningAction Ignore }
+AfterAll { $null = Stop-AppVersion secure 1.0 -Node $node -DrainSec 0 -Force -Accept Access, Loss -WarningAction Ignore }
 
 Describe 'HTTPS on a host' -Tag Integration {
     It 'serves HTTP/1.1 and HTTP/2 with the chain, beside the plain port' {

@@ -18,7 +18,7 @@ Describe 'A server that listens only on loopback' -Tag Integration {
         Publish-TestVersion -Path $release -Application local -Version 1.0 -Node $node
     }
 
-    AfterAll { Stop-AppVersion -Node $node -Application local -Version 1.0 -DrainSec 0 -Force -Confirm:$false }
+    AfterAll { Stop-AppVersion -Node $node -Application local -Version 1.0 -DrainSec 0 -Force -Accept Access, Loss, WrongResult }
 
     It 'serves clients of <_> as 127.0.0.1' -ForEach '127.0.0.1', '::1', 'localhost' {
         Invoke-TestNode 0 "$cli -h $_ client info" | Should -BeLike '* addr=127.0.0.1:* laddr=127.0.0.1:6393 *'

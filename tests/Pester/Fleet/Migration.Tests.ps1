@@ -25,7 +25,7 @@ cp "$VM_PREDECESSOR_STATE"/0/file-* /data
 
     AfterAll {
         Get-AppVersion archive -Node $node | Where-Object State -EQ Running | Sort-Object IsDefault |
-            Stop-AppVersion -Force -DrainSec 0 -SkipMigration -WarningAction Ignore
+            Stop-AppVersion -Force -Accept Access, Loss, WrongResult -DrainSec 0 -SkipMigration -WarningAction Ignore
     }
 
     It 'runs again, and the new version has every file before it gets clients' {

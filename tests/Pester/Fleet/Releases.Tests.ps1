@@ -106,7 +106,7 @@ Describe 'What a running version rules out' -Tag Integration {
     It 'the end of the last version' {
         Publish-TestVersion -Path (New-Sleeper last 1.0 7206) -Application last -Version 1.0 -Node $node
         $null = Assert-Refusal VersionInUse Stop-AppVersion {
-            Stop-AppVersion -Node $node -Application last -Version 1.0 -Confirm:$false
+            Stop-AppVersion -Node $node -Application last -Version 1.0 -Force
         }
     }
 }

@@ -48,7 +48,7 @@ Describe 'Replacing a working daemon' -Tag Integration {
 
     AfterAll {
         $null = Invoke-TestNode 0 'rm -f /run/real-vmproxy /var/lib/vmproxy/state/*.damaged-*'
-        Stop-AppVersion -Node $node -Application unsaved -Version 1.0 -DrainSec 0 -Force -Confirm:$false
+        Stop-AppVersion -Node $node -Application unsaved -Version 1.0 -DrainSec 0 -Force -Accept Access, Loss, WrongResult
     }
 
     It 'is refused for <Name>, before the daemon stops' -ForEach @(

@@ -22,7 +22,8 @@ BeforeAll {
 
 AfterAll {
     Get-AppRollout staged-site -Node $nodes | Where-Object State -NE Completed | Stop-AppRollout -Node $nodes -Force
-    Get-AppVersion staged-site -Node $nodes | Where-Object State -NE Obsolete | Stop-AppVersion -Force -DrainSec 0
+    Get-AppVersion staged-site -Node $nodes | Where-Object State -NE Obsolete |
+        Stop-AppVersion -Force -Accept Access, Loss, WrongResult -DrainSec 0
 }
 
 Describe 'Invoke-AppUpgrade' -Tag Integration {

@@ -80,7 +80,7 @@ AfterAll {
     Get-AppShadow shop -Node $nodes | Remove-AppShadow -Force
     # The versions stop at the same time, so a last migration could lose its target.
     Get-AppVersion shop -Node $nodes | Where-Object State -EQ Running | Sort-Object IsDefault |
-        Stop-AppVersion -Force -DrainSec 0 -SkipMigration -WarningAction Ignore
+        Stop-AppVersion -Force -Accept Access, Loss, WrongResult -DrainSec 0 -SkipMigration -WarningAction Ignore
     Remove-AppSetting shop TOKEN -Node $nodes[0] -Force
 }
 

@@ -108,6 +108,6 @@ Describe 'A node that trusts publishers' -Tag Integration {
             (Wait-AppUpgrade genuine 1.0 -Node $node -TimeoutSec 120).State | Should -Be Succeeded
             'hello' | busybox nc -w 20 $fleet.Hosts[0].Address 7260 | Should -Be hello
         }
-        finally { Stop-AppVersion genuine 1.0 -Node $node -Force -DrainSec 0 }
+        finally { Stop-AppVersion genuine 1.0 -Node $node -Force -Accept Access, Loss, WrongResult -DrainSec 0 }
     }
 }

@@ -35,6 +35,7 @@ Describe 'Stopping Redis under a long-lived connection' -Tag Integration {
         # Other tests need the port.
         foreach ($version in '1.0', '2.0') {
             $null = Stop-AppVersion $application $version -Node $fleet.Nodes -SkipMigration -DrainSec 0 -Force `
+                -Accept Access, Loss, WrongResult `
                 -WarningAction Ignore
         }
     }

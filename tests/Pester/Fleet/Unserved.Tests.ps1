@@ -28,7 +28,8 @@ echo $! >pid
 
 AfterAll {
     Stop-Squatter
-    Get-AppVersion unserved -Node $node | Where-Object State -NE Obsolete | Stop-AppVersion -Force -DrainSec 0 3>$null
+    Get-AppVersion unserved -Node $node | Where-Object State -NE Obsolete |
+        Stop-AppVersion -Force -Accept Access, Loss, WrongResult -DrainSec 0 3>$null
 }
 
 Describe 'A version whose gateway port is taken' -Tag Integration {

@@ -50,7 +50,7 @@ for _ in range($Count): queue.enqueue('jobs.record', '$Key', $Waits)"
 
     AfterAll {
         Get-AppVersion $App -Node $node | Where-Object State -EQ Running | Sort-Object IsDefault |
-            Stop-AppVersion -Force -DrainSec 0
+            Stop-AppVersion -Force -Accept Access, Loss, WrongResult -DrainSec 0
         Invoke-Store SHUTDOWN
     }
 

@@ -39,7 +39,7 @@ echo `$! >pid
 }
 
 AfterAll {
-    $null = Stop-AppVersion pulse 1.0 -Node $node -DrainSec 0 -Force -WarningAction Ignore
+    $null = Stop-AppVersion pulse 1.0 -Node $node -DrainSec 0 -Force -Accept Access, Loss, WrongResult -WarningAction Ignore
     Remove-AppSetting pulse PASSWORD -Node $node -Force
     $null = Invoke-TestNode 2 "kill `$(cat /run/pulse/pid); mv /run/pulse.json $configuration"
     $null = Install-VmNode $node -Force

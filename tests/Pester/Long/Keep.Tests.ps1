@@ -16,7 +16,8 @@ BeforeAll {
 
     function Remove-Application([string] $Name) {
         foreach ($version in Get-AppVersion $Name -Node $nodes[0] | Where-Object State -EQ Running | Sort-Object IsDefault) {
-            $null = $nodes | Stop-AppVersion $Name $version.Version -Force -DrainSec 0 -WarningAction Ignore
+            $null = $nodes | Stop-AppVersion $Name $version.Version -Force `
+                -Accept Access, Loss, WrongResult -DrainSec 0 -WarningAction Ignore
         }
     }
 }

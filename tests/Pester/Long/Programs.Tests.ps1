@@ -33,6 +33,7 @@ Describe 'Two versions of a program of Debian' -Tag Long {
         # Other tests share the nodes, and the processors.
         foreach ($version in $versions) {
             $null = Stop-AppVersion $script:published $version -Node $fleet.Nodes -NotObsolete -DrainSec 0 -Force `
+                -Accept Access, Loss, WrongResult `
                 -WarningAction Ignore
         }
     }

@@ -158,7 +158,7 @@ Describe 'Seed <Seed>' -Tag Long -ForEach $seeds.ForEach{ @{ Seed = $_ } } {
         }
         try {
             Wait-Until { $version -in -split (curl -fsS --noproxy '*' $url) } -Because 'the hook runs' -TimeoutSeconds 120
-            { Invoke-Deployment $site.Mode ($with + @{ Node = $site.Hosts[1]; Force = $true }) } |
+            { Invoke-Deployment $site.Mode ($with + @{ Node = $site.Hosts[1]; Accept = 'RolloutLocked' }) } |
                 Should -Throw "*still running on $runner*"
         }
         finally { $job | Remove-Job -Force }

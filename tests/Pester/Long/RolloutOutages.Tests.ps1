@@ -34,7 +34,8 @@ Import-Clixml hosts.xml | Connect-VmNode | Invoke-AppUpgrade '$(New-Echo $Versio
 AfterAll {
     $shells | ForEach-Object { $_.Kill() }
     if ((Get-Rollout).State -ne 'Completed') { $nodes | Stop-AppRollout staged-echo -Force }
-    Get-AppVersion staged-echo -Node $nodes | Where-Object State -NE Obsolete | Stop-AppVersion -Force -DrainSec 0
+    Get-AppVersion staged-echo -Node $nodes | Where-Object State -NE Obsolete |
+        Stop-AppVersion -Force -Accept Access, Loss, WrongResult -DrainSec 0
 }
 
 Describe 'A rollout' -Tag Long {

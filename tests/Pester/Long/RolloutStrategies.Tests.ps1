@@ -20,7 +20,7 @@ BeforeAll {
 
     function Remove-Application([string] $Name) {
         foreach ($version in Get-AppVersion $Name -Node $nodes[0] | Where-Object State -NE Obsolete | Sort-Object IsDefault) {
-            $null = $nodes | Stop-AppVersion $Name $version.Version -Force -DrainSec 0
+            $null = $nodes | Stop-AppVersion $Name $version.Version -Force -Accept Access, Loss, WrongResult -DrainSec 0
         }
     }
 }

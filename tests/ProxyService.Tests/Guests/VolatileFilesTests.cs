@@ -1,4 +1,5 @@
 using VersionManager.Guests.Launch;
+using VersionManager.Kernel.Files;
 
 namespace VersionManager.ProxyService.Tests.Guests;
 
@@ -28,6 +29,38 @@ public sealed class VolatileFilesTests : IDisposable
 
         Assert.Equal(expected, string.Join(' ', VolatileFiles.FindFolders(_layers, default, isRecipe)));
         Assert.Empty(VolatileFiles.FindFolders(_layers, DateTimeOffset.MaxValue, isRecipe));
+    }
+
+    [Theory]
+    [InlineData("app/tmp/cache/a app/.next/server/a root/.npm/a var/lib/php/sessions/a app/storage/framework/views/a", false)]
+    [InlineData("app/debug.log app/server.pid root/.bash_history app/lib/a.pyc app/.parcel-cache/a run/a", false)]
+    [InlineData("home/node/.n8n/database.sqlite", true)]
+    [InlineData("srv/level/000003.log", true)]
+    [InlineData("srv/catalogs/a", true)]
+    public void FindFolders_FilesOfAnApplication_AreDataUnlessTheirNamesSayOtherwise(string files, bool isData)
+    {
+        foreach (string file in files.Split(' '))
+        {
+            Write($"0/upper/{file}");
+
+            Assert.Equal(isData, !VolatileFiles.FindFolders(_layers, default, isRecipe: false).All(VolatileFiles.IsDisposable));
+        }
+    }
+
+    [Fact]
+    public void Save_Layers_CopiesTheDataThatFits()
+    {
+        Write("0/upper/srv/up/a 0/upper/srv/up/b/c 0/upper/srv/cache/a tmp/a");
+        File.WriteAllText($"{_layers}/0/upper/srv/up/large", new string('a', 100));
+        File.CreateSymbolicLink($"{_layers}/0/upper/srv/up/link", $"{_layers}/tmp");
+        using var held = new HeldFiles(FolderHandle.Open(_layers)!);
+
+        Assert.Equal((2, 1), held.Save(default, $"{_layers}/saved", maximalBytes: 50));
+
+        Assert.Equal(
+            [$"{_layers}/saved/srv/up/a", $"{_layers}/saved/srv/up/b/c"],
+            Directory.GetFiles($"{_layers}/saved", "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]

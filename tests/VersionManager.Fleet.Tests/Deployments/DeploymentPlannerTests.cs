@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Deployments;
@@ -119,6 +120,7 @@ public sealed class DeploymentPlannerTests
 
         Assert.Empty(plan.Steps);
         Assert.Empty(plan.Warnings.Concat(plan.Problems));
+        Assert.Empty(plan.Findings);
     }
 
     [Theory]
@@ -142,16 +144,12 @@ public sealed class DeploymentPlannerTests
     [Theory]
     [InlineData("other secret", "keeps its value on n1, n2")]
     [InlineData("no secret, n2 secret", "different values of the secret TOKEN")]
-    [InlineData("add n3, by hand, https by hand", "outside the file: ZONE, HTTPS.")]
-    [InlineData("add n3, state", "No data is copied to n3")]
     [InlineData("n2 untagged", "no longer selects n2")]
     [InlineData("delete n2, no records", "The last rollout included n2")]
     [InlineData("n2 down", "cannot be applied to n2")]
     [InlineData("delete n2, n2 down", "cannot be stopped")]
     [InlineData("setting, approval", "no approval")]
-    [InlineData("shared, version", "Each host has its own /up")]
     [InlineData("folder, n2 uploads, accept loss", "cp -an '/shared/up/.' '/srv/up'")]
-    [InlineData("n2 uploads, delete n2", "The files in /up stay on n2, in /shared/up")]
     [InlineData("release pooler, pooler", "POOLER_PORT changes on n1, n2.")]
     public async Task Plan_ThatLeavesADifference_Warns(string edits, string text) =>
         Assert.Contains(text, Assert.Single((await EditedAsync(edits)).Plan().Warnings), StringComparison.Ordinal);
@@ -164,17 +162,38 @@ public sealed class DeploymentPlannerTests
         Assert.Empty((await EditedAsync(edits)).Plan().Problems);
 
     [Theory]
-    [InlineData("setting", 1)]
-    [InlineData("setting, accept loss", 0)]
-    [InlineData("by hand", 0)]
-    public async Task Plan_ThatReplacesAGuestWithFilesInMemory_HasAProblem(string edits, int problems)
+    [InlineData("add n3, by hand, https by hand", "NewHostDiffers", "outside the file: ZONE, HTTPS.")]
+    [InlineData("add n3, state", "NewHostIsEmpty", "No data is copied to n3")]
+    [InlineData("n2 uploads, delete n2", "FilesLeftOnHost", "The files in /up would stay on n2, in /shared/up")]
+    [InlineData("worker, add n3, n3 worker host, n2 down", "WorkerRunsTwice", "cannot be stopped on n2")]
+    public async Task Plan_WithAHarm_NeedsConsent(string edits, string id, string text)
+    {
+        Finding found = Assert.Single((await EditedAsync(edits)).Plan().Findings);
+
+        Assert.Contains(text, found.Message, StringComparison.Ordinal);
+        Assert.True(Consent.None.Refuses(found));
+        Assert.False(Consent.Of([id]).Refuses(found));
+    }
+
+    [Theory]
+    [InlineData("setting", "2.0", "n1, n2")]
+    [InlineData("delete n2", "2.0", "n2")]
+    [InlineData("n1 standby", "1.0", "n1")]
+    [InlineData("by hand", "2.0", null)]
+    [InlineData("delete gateway", "2.0", null)]
+    public async Task Plan_ThatStopsAGuestWithFilesInMemory_NamesItsNodes(string edits, string version, string? nodes)
     {
         ModelDeployment model = await EditedAsync(edits);
         ObservedState observed = model.Observe();
+        var health = new AppHealthInfo("web", new(version), HealthState.Healthy, null, default, 0, null, null, null)
+        {
+            UnsavedFolders = ["/up"],
+        };
+        NodeState WithFiles(NodeState node) => node.Snapshot.Find(health.Version) is null ? node : node with { Health = [health] };
 
-        observed = observed with { Nodes = [.. observed.Nodes.Select(node => node with { HasFilesInMemory = true })] };
+        observed = observed with { Nodes = [.. observed.Nodes.Select(WithFiles)], Deleted = [.. observed.Deleted.Select(WithFiles)] };
 
-        Assert.Equal(problems, DeploymentPlanner.Plan(model.File, observed).Problems.Count);
+        Assert.Equal(nodes, DeploymentPlanner.Plan(model.File, observed).Findings.SingleOrDefault()?.Arguments[2]);
     }
 
     [Fact]

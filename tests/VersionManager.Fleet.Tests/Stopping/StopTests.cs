@@ -1,5 +1,6 @@
 using FakeNode;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet.Signing;
 using VersionManager.Fleet.Stopping;
 using static VersionManager.Fleet.Tests.CannedFleet;
@@ -14,26 +15,42 @@ public sealed class StopTests(CannedFleet fleet) : IClassFixture<CannedFleet>
     private static readonly CannedAnswer Obsolete = Versions(Known("1.0", AppVersionState.Obsolete));
 
     [Fact]
-    public async Task Check_ActiveOnOneNode_RefusesDespiteForce()
+    public async Task Check_ActiveOnOneNode_RefusesDespiteConsent()
     {
         fleet.Reset("2.0");
         fleet[0].On("GET /v1/traffic", Traffic("1.0"));
 
-        Assert.Null(await CheckAsync(Request with { Force = true }));
+        Assert.Null(await CheckAsync(Request with { Force = true }, "Access"));
 
         var error = Assert.IsType<NodeException>(Assert.Single(fleet.Output.Errors));
         Assert.Equal((NodeErrorKind.CutoverRequired, "n1"), (error.Kind, error.Node));
     }
 
     [Fact]
-    public async Task Check_CrashedVersion_WarnsOfTheFinalMigration()
+    public async Task Check_CrashedVersionWithState_NeedsConsentToSkipTheFinalMigration()
     {
         fleet.Reset();
-        fleet[1].On("GET /v1/versions", Versions(Known("1.0", AppVersionState.Failed), Known("2.0")));
+        AppVersionInfo crashed = Known("1.0", AppVersionState.Failed) with { StatePath = ["/state"], IsRestartable = false };
+        fleet[1].On("GET /v1/versions", Versions(crashed, Known("2.0")));
 
-        Assert.NotNull(await CheckAsync(Request));
+        Assert.Null(await CheckAsync(Request));
+        Assert.NotNull(await CheckAsync(Request, "NoFinalMigration"));
 
-        Assert.StartsWith("web 1.0 is not running on n2, so", Assert.Single(fleet.Output.Warnings), StringComparison.Ordinal);
+        Assert.Contains("web 1.0 is not running on n2", Assert.Single(fleet.Output.Errors).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(""" "unsavedFolders":["/up"] """, "1.0", true)]
+    [InlineData(""" "warning":"It writes to /up. [FilesInMemory]" """, "1.0", true)]
+    [InlineData(""" "warning":"It writes to /tmp." """, "1.0", false)]
+    [InlineData(""" "unsavedFolders":["/up"] """, "2.0", false)]
+    public async Task Check_FilesInMemory_NeedConsent(string report, string version, bool isRefused)
+    {
+        fleet.Reset();
+        fleet[1].On("GET /v1/app-health", $$"""[{"application":"web","version":"{{version}}",{{report}}}]""");
+
+        Assert.Equal(isRefused, await CheckAsync(Request, "StopsApplication") is null);
+        Assert.NotNull(await CheckAsync(Request, "FilesInMemory"));
     }
 
     [Fact]
@@ -114,8 +131,8 @@ public sealed class StopTests(CannedFleet fleet) : IClassFixture<CannedFleet>
             """
         );
 
-    private Task<TrafficSurvey?> CheckAsync(StopVersionRequest request) =>
-        new StopCheck(Old, request, fleet.Work).RunAsync("web", fleet.Nodes, RecordSigner.None);
+    private Task<TrafficSurvey?> CheckAsync(StopVersionRequest request, string? accept = null) =>
+        new StopCheck(Old, request, fleet.Work with { Consent = Consent.Parse(accept) }).RunAsync("web", fleet.Nodes, RecordSigner.None);
 
     private Task<AppVersion> StopAsync(params CannedAnswer[] versions)
     {

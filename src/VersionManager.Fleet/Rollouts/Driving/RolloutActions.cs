@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Releases;
@@ -117,6 +118,7 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
             throw failure.Error;
         if (StopCheck.FindUnserved(survey, version) is { } unserved)
             throw new NodeException(NodeErrorKind.SuccessorUnhealthy, _application, unserved);
+        await RequireSavedFilesAsync([version], cancellation).ConfigureAwait(false);
         await new FleetDrain(_application, version, TimeSpan.FromSeconds(Plan.Times.Drain), Step(cancellation))
             .RunAsync(FleetDrain.NodesOf(survey, version))
             .ConfigureAwait(false);
@@ -145,12 +147,13 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
             .ConfigureAwait(false);
     }
 
-    public Task PruneAsync(CancellationToken cancellation) =>
-        new FleetPruning(_application, Plan.Times.DrainLimit(), target.Author.Signer, Step(cancellation), Remember).RunAsync(
-            Nodes,
-            Plan.Pruning!.Kept,
-            Plan.Pruning.Pruned
-        );
+    public async Task PruneAsync(CancellationToken cancellation)
+    {
+        await RequireSavedFilesAsync([.. Plan.Pruning!.Kept, .. Plan.Pruning.Pruned], cancellation).ConfigureAwait(false);
+        await new FleetPruning(_application, Plan.Times.DrainLimit(), target.Author.Signer, Step(cancellation), Remember)
+            .RunAsync(Nodes, Plan.Pruning.Kept, Plan.Pruning.Pruned)
+            .ConfigureAwait(false);
+    }
 
     public Task<ShadowOutcome> RunShadowAsync(IReadOnlyList<string> members, CancellationToken cancellation) =>
         new RolloutShadow(target, Plan, Step(cancellation)).RunAsync(members);
@@ -159,6 +162,16 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
     {
         GateContext local = context with { Node = [.. context.Node.Select(member => target[member].Reference.Name)] };
         return settings.Gates[index](local, cancellation);
+    }
+
+    // The old versions have had clients since the preflight checks.
+    private async Task RequireSavedFilesAsync(Version[] old, CancellationToken cancellation)
+    {
+        var found = await UnsavedFiles
+            .FindAsync(Step(cancellation), Nodes, _application, (_, version) => old.Contains(version))
+            .ConfigureAwait(false);
+        if (work.Consent.Judge(found).Texts(Severity.Refusal) is [_, ..] refusals)
+            throw new NodeException(NodeErrorKind.HarmNotAccepted, _application, string.Join(' ', refusals));
     }
 
     private void Remember(AppVersion stopped) => _stopped.TryAdd((stopped.Node, stopped.Version), stopped);

@@ -1,8 +1,10 @@
 using System.Security.Cryptography;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Shadows;
+using Finding = VersionManager.Contracts.Findings.Finding;
 
 namespace VersionManager.Fleet.Rollouts;
 
@@ -39,8 +41,26 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
     public IEnumerable<string>? Hosts { get; init; }
 
     /// <exception cref="NodeException">The rollout cannot start. The message lists every problem.</exception>
-    public async Task<PreparedUpgrade> RunAsync(IReadOnlyList<NodeReference> nodes) =>
-        await CheckAsync(await InspectAsync(nodes).ConfigureAwait(false), nodes).ConfigureAwait(false);
+    public async Task<PreparedUpgrade> RunAsync(IReadOnlyList<NodeReference> nodes)
+    {
+        FleetSnapshot fleet = await InspectAsync(nodes).ConfigureAwait(false);
+        // A deployment has checked the folders, with those of its file.
+        if (Hosts is null && fleet.Pending(release.Manifest.Version).Length > 0)
+        {
+            NodeReference[] reachable = [.. nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name)];
+            AddFindings(await new FolderSurvey(release.Manifest, null, work).FindAsync(reachable, []).ConfigureAwait(false));
+        }
+        return await CheckAsync(fleet, nodes).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes a problem of each finding that lacks consent, and warns of the others.</summary>
+    public void AddFindings(IEnumerable<Finding> findings)
+    {
+        Finding[] judged = work.Consent.Judge(findings);
+        Problems.AddRange(judged.Texts(Severity.Refusal).Except(Problems).ToArray());
+        foreach (string warning in judged.Texts(Severity.Warning))
+            work.Output.WriteWarning(warning);
+    }
 
     /// <summary>Reads the nodes, and checks the release meanwhile.</summary>
     public async Task<FleetSnapshot> InspectAsync(IReadOnlyList<NodeReference> nodes)
@@ -89,6 +109,7 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
                 "The release's recipe does not support shadows, and would disturb the active version. "
                     + "Make the release again with New-AppRelease -Recipe -Force."
             );
+        AddFindings(await FindUnsavedFilesAsync(fleet, nodes).ConfigureAwait(false));
         var checks = new FleetChecks(release.Manifest, fleet, options);
         var shadows = new ShadowChecks(release.Manifest, fleet, options);
         Require([.. checks.Problems(), .. shadows.Problems(), .. new OptionChecks(release.Manifest, fleet, options).Problems()]);
@@ -118,6 +139,21 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
             {
                 Release = release,
             };
+    }
+
+    // The versions that lose their clients, and those that the rollout stops.
+    private Task<Finding[]> FindUnsavedFilesAsync(FleetSnapshot fleet, IReadOnlyList<NodeReference> nodes)
+    {
+        var planner = new RolloutPlanner(release.Manifest, fleet, options);
+        bool stopsOlder = planner.Old is { Retired.Length: > 0 } or { Pruning: not null };
+        return UnsavedFiles.FindAsync(
+            work,
+            nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name),
+            release.Manifest.Application,
+            (name, version) =>
+                version < release.Manifest.Version
+                && (stopsOlder || planner.Pending.Any(node => node.Name == name && node.Active == version))
+        );
     }
 
     private bool IsRetiring(FleetSnapshot fleet, RolloutRecord record) =>
@@ -155,7 +191,7 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         ];
         foreach (ReleaseCheck hint in findings.Where(check => !check.Required))
             work.Output.WriteVerbose(hint.Detail);
-        return Finding.Summarize(findings.Where(check => check.Required).Select(check => Finding.Error(check.Detail)));
+        return Releases.Finding.Summarize(findings.Where(check => check.Required).Select(check => Releases.Finding.Error(check.Detail)));
     }
 
     /// <summary>Fails if there is a problem so far, or among the further ones.</summary>

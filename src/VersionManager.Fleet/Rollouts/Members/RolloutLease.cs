@@ -1,10 +1,17 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Fleet.Rollouts;
 
 /// <summary>The rollout lock: a short lease from a quorum of members, renewed at each one independently.</summary>
 internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDisposable
 {
+    public static readonly Rule RolloutLocked = Rule.Warning(
+        Harm.WrongResult,
+        "{holder} has held the rollout lock of {application} since {time}. Taking it ends that command before it is done.",
+        "{advice}."
+    );
+
     private const int CoordinatorRelays = 3;
 
     public static readonly TimeSpan Length = TimeSpan.FromSeconds(10);
@@ -29,6 +36,8 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
     /// The first node is asked first, so that one of two simultaneous operators wins.</summary>
     public bool IsOfDeployment { get; init; }
 
+    private string Advice => IsOfDeployment ? "Wait longer with -LockTimeoutSec" : "Follow the rollout with Get-AppRollout";
+
     private bool NeedsAll => IsOfDeployment && !fleet.HasCoordinator;
 
     /// <summary>Whether the lock has been held without a gap since it was acquired.</summary>
@@ -52,9 +61,7 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
             ? new NodeException(
                 NodeErrorKind.RolloutLocked,
                 fleet.Application,
-                $"{rival.Holder} has held the rollout lock of {fleet.Application} since {rival.Acquired:u}. "
-                    + (IsOfDeployment ? "Wait longer with -LockTimeoutSec" : "Follow the rollout with Get-AppRollout")
-                    + ", or take over with -Force."
+                Consent.None.Judge([RolloutLocked.Of(rival.Holder, fleet.Application, $"{rival.Acquired:u}", Advice)])[0].ToString()
             )
             : fleet.Interrupted(
                 $"Too few nodes granted the rollout lock of {fleet.Application}, so the rollout holds its position. "

@@ -136,7 +136,8 @@ Describe 'Cutovers of <App>' -ForEach @(
         Assert-OneError CutoverRequired Stop-AppVersion { $nodes | Stop-AppVersion $App 2.0 -Force }
         $null = $nodes | Stop-AppVersion $App 1.0 -Confirm:$false -WarningAction Stop
         Send-Journal | Should -Be '2.0: a b c'
-        ($nodes | Stop-AppVersion $App 2.0 -Force -WarningAction Ignore).State | Should -Be Obsolete, Obsolete, Obsolete
+        ($nodes | Stop-AppVersion $App 2.0 -Force -Accept StopsApplication -WarningAction Ignore).State |
+            Should -Be Obsolete, Obsolete, Obsolete
     }
 }
 

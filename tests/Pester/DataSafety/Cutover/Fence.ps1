@@ -96,7 +96,7 @@ Describe 'A cutover without a recipe' {
     It 'is not undone if only a version that never had clients is left' {
         # Without an operator's plan, the wait shows the warnings of the check.
         Publish-Journal notes 2.2 7403 Automatic 3>&1 | Should -Be "${node}: The limit differs."
-        $null = Stop-AppVersion notes 1.0 -Node $node -Force
+        $null = Stop-AppVersion notes 1.0 -Node $node -Force -Accept Access, Loss, WrongResult
 
         $fault = Assert-OneError NoOlderVersion Undo-AppUpgrade -PassThru { Undo-AppUpgrade notes 2.2 -Node $node -Force }
 

@@ -30,13 +30,25 @@ Describe 'Writes outside the state folders' {
         Invoke-TestNode 0 'vmproxy status' | Should -BeLike '*warning: It writes to /srv/uploads,*'
     }
 
-    It 'are reported before an upgrade, also those in /tmp' {
+    It 'prevent every command that would lose them' {
         Invoke-VmGuest stray 1.0 -Node $node -Command sh, -c, 'mkdir /tmp/uploads; date >/tmp/uploads/a'
         $release = New-TestRelease stray 2.0 @{ 'run.sh' = "#!/bin/sh`n" } @{ Start = 'run.sh'; Port = 'tcp/7404' }
+        $on = @{ Node = $node; Force = $true; ErrorAction = 'Stop' }
+        $refusal = "*stray 1.0 has written files to /srv/uploads on $node*-Accept FilesInMemory*"
 
-        Invoke-AppUpgrade $release -Node $node -WhatIf -WarningVariable warnings -WarningAction SilentlyContinue
+        { Invoke-AppUpgrade $release @on } | Should -Throw $refusal
+        { Publish-AppVersion $release @on } | Should -Throw $refusal
+        { Restart-AppVersion stray @on } | Should -Throw $refusal
+        { Remove-VmGuest stray 1.0 @on } | Should -Throw $refusal
+        { Stop-AppVersion stray 1.0 -Accept StopsApplication @on } | Should -Throw $refusal
+    }
 
-        "$warnings" | Should -BeLike "*${node}: stray 1.0: It writes to */tmp/uploads,*"
+    It 'are gone after a restart that accepts it, and those in /tmp need no consent' {
+        $null = Restart-AppVersion stray -Node $node -Force -ObserveSec 0 -Accept FilesInMemory 3>$null
+        Invoke-VmGuest stray 1.0 -Node $node -Command sh, -c, 'test ! -e /srv/uploads && mkdir /tmp/up && date >/tmp/up/a'
+
+        (Get-AppHealth stray -Node $node 3>$null).Warning | Should -BeLike 'It writes to /tmp/up,*'
+        Restart-AppVersion stray -Node $node -Force -ObserveSec 0 -ErrorAction Stop | Should -HaveCount 1
     }
 }
 

@@ -73,7 +73,7 @@ Context 'as a single member for local clients' {
 
         # With that program, the plan would fail for its version.
         Export-AppVersion @on -WhatIf @quiet
-        $null = Stop-AppVersion decoy 1.0 -Node $machine.Name @quiet
+        $null = Stop-AppVersion decoy 1.0 -Node $machine.Name -Accept StopsApplication @quiet
     }
 
     It 'stays local and requires a login after a switch and a rollback' {

@@ -137,7 +137,7 @@ Describe 'A service without a recipe' {
     }
 
     It 'keeps its data folder when the version is removed' {
-        Stop-AppVersion kv 1.1 -RemoveState -Node $node -Force 3>$null
+        Stop-AppVersion kv 1.1 -RemoveState -Node $node -Force -Accept StopsApplication 3>$null
 
         Invoke-TestNode 1 'stat -c %i /var/lib/kv; ls /var/lib/kv' | Should -BeLike "$folder`nappendonlydir*"
     }

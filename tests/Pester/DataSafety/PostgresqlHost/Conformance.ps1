@@ -8,7 +8,7 @@ BeforeAll {
 
 AfterAll {
     $env:PATH, $env:PGPORT, $env:PGUSER = $path, $null, $null
-    $null = Stop-AppVersion conformance 1.0 -Force @on
+    $null = Stop-AppVersion conformance 1.0 -Force -Accept Access, Loss, WrongResult @on
 }
 
 It 'passes Test-VmCutover' {

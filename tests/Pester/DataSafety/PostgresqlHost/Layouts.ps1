@@ -58,7 +58,7 @@ Context 'An imported cluster whose version is stopped' {
             pg_createcluster --start -p $Port $major $Name -- --no-sync --waldir=/var/lib/$Name-wal"
         Invoke-Sql (Get-Client $Port) 'CREATE TABLE kept AS SELECT 42'
         $null = Import-Server "after$Name" @{ Unit = "postgresql@$major-$Name" }
-        $null = Stop-AppVersion "after$Name" 1.0 -NotObsolete -Force @on
+        $null = Stop-AppVersion "after$Name" 1.0 -NotObsolete -Force -Accept Access, Loss, WrongResult @on
 
         $null = Invoke-Host $machine ($Command -creplace 'MAJOR', $major)
 
@@ -128,7 +128,7 @@ Context 'A cluster on a host without systemd' {
         Publish-Successor (New-Successor plain 2.0 $older @{ Port = 'tcp/5445' })
 
         try { { Switch-AppVersion plain 2.0 -WhatIf @on } | Should -Throw "*unix_socket_permissions*'0777' to '0700'*" }
-        finally { $null = Stop-AppVersion plain 2.0 -Force @on }
+        finally { $null = Stop-AppVersion plain 2.0 -Force -Accept Access, Loss, WrongResult @on }
     }
 
     It 'returns to Debian''s tools' {
