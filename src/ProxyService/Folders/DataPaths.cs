@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.ComponentModel;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Hosting;
@@ -27,6 +28,12 @@ internal sealed class DataPaths(
     ReleaseStore store
 )
 {
+    public static readonly Rule StaleFilesOnHost = Rule.Warning(
+        Harm.Loss,
+        "The stale files of {version} would stay in {paths}, so a job that copies them would back up old data. {cause}",
+        "Make such jobs get the data from the server."
+    );
+
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<string, string[]> _problems = new();
 
@@ -89,17 +96,22 @@ internal sealed class DataPaths(
     public CheckReport AddTo(CheckReport report, ReleaseKey target)
     {
         if (imports.DataOf(target.Application) is not { } data)
-            return report with { Warnings = [.. report.Warnings, .. WarnOfGranted(target)] };
+            return report with { Findings = [.. report.Findings, .. FindGranted(target)] };
         if (target == data.Key)
             return report;
         string purge = data.Kind == ServerKind.Postgresql ? "" : ", so purging the imported server's packages can delete them";
         List<string> notes = [],
             warnings = [.. report.Warnings];
+        List<Finding> findings = [.. report.Findings];
         foreach ((int index, string path) in data.Paths.Index().Where(path => !mover.IsAt(data, path.Index, target)))
         {
             bool hasCounterpart = data.HasCounterpart(index, StateOf(target));
-            if (!Try(warnings, KeepsStale(data, index), () => mover.CheckVacate(data, index, hasCounterpart ? target : null)))
+            List<string> causes = [];
+            if (!Try(causes, "", () => mover.CheckVacate(data, index, hasCounterpart ? target : null)))
+            {
+                findings.Add(StaleFilesOnHost.Of(mover.FindOccupant(data, index) ?? data.Key, path, causes[0].TrimStart()));
                 continue;
+            }
             bool isImported = mover.IsAt(data, index, data.Key);
             if (isImported)
                 notes.Add($"On the host, {path} is renamed to {VersionStorage.Aside(path, data.Key.Version)}.");
@@ -115,6 +127,7 @@ internal sealed class DataPaths(
         {
             Note = notes is [] ? report.Note : string.Join(' ', [report.Note, .. notes]).TrimStart(),
             Warnings = warnings,
+            Findings = findings,
             Facts = report.Facts is [] ? [] : [.. report.Facts, .. notes.Select(note => new PlanFact("copy", note))],
         };
     }
@@ -188,14 +201,13 @@ internal sealed class DataPaths(
     }
 
     // The folders of a service without a recipe stay at their paths.
-    private IEnumerable<string> WarnOfGranted(ReleaseKey target)
+    private IEnumerable<Finding> FindGranted(ReleaseKey target)
     {
         if (versions.View.TrafficOf(target.Application).Active is not { } active || active == target.Version)
             yield break;
         var source = new ReleaseKey(target.Application, active);
         string[] paths = [.. from state in folder.StorageOf(source).Folders where state.IsOperators select state.Path];
         if (paths is not [])
-            yield return $"The stale files of {source} stay in {string.Join(", ", paths)}. "
-                + "Backup jobs that copy or snapshot them must get the data from the server instead.";
+            yield return StaleFilesOnHost.Of(source, paths, "The next version has folders of its own.");
     }
 }

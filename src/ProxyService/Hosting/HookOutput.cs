@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Guests.Agent;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Files;
@@ -95,6 +96,9 @@ internal sealed record CheckReport(string? Note, IReadOnlyList<string> Warnings)
 
     /// <summary>The lines of the plan, which take the place of the note.</summary>
     public IReadOnlyList<PlanFact> Facts { get; init; } = [];
+
+    /// <summary>What the daemon itself has found. These become warnings once they are judged.</summary>
+    public IReadOnlyList<Finding> Findings { get; init; } = [];
 
     /// <summary>The report where no hook ran.</summary>
     public static CheckReport None { get; } = new(null, []);

@@ -138,12 +138,13 @@ public sealed class CutoverTests
     }
 
     [Fact]
-    public async Task Plan_ToAReleaseWithoutAPortOfTheSource_Warns()
+    public async Task Plan_ToAReleaseWithoutAPortOfTheSource_NeedsConsent()
     {
         await using NodeHarness node = await NodeHarness.StartAsync();
         await node.RunBothAsync(release => release with { Ports = [release.Version == One.Version ? "tcp/7000" : "tcp/7001"] });
 
-        (_, byte[] body) = await node.SendAsync("POST", "/v1/traffic/db/plan", To(Two));
+        Assert.Equal(ProblemCode.CutoverBlocked, (await node.RefusalAsync("POST", "/v1/traffic/db/plan", To(Two))).Code);
+        (_, byte[] body) = await node.SendAsync("POST", "/v1/traffic/db/plan", To(Two, """ "accept":["PortCloses"] """));
 
         string warning = Assert.Single(JsonSerializer.Deserialize(body, ContractsJson.Default.SwitchPlan)!.Warnings!);
         Assert.StartsWith("Version 2.0 does not have tcp/7000", warning, StringComparison.Ordinal);

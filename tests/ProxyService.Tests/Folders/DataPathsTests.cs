@@ -15,6 +15,8 @@ namespace VersionManager.ProxyService.Tests.Folders;
 /// <summary>All folders are on one file system here, so nothing is mounted. The scenario RedisHost covers that.</summary>
 public sealed class DataPathsTests : IAsyncLifetime
 {
+    private const string AcceptStale = """ "accept":["StaleFilesOnHost"] """;
+
     private readonly DirectoryInfo _host = Directory.CreateTempSubdirectory("vm-paths-");
     private NodeHarness _node = null!;
 
@@ -263,13 +265,14 @@ public sealed class DataPathsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Switch_WithTheOtherNameTaken_WarnsUntilItIsFree()
+    public async Task Switch_WithTheOtherNameTaken_NeedsConsentAndWarnsUntilItIsFree()
     {
         Fill(Data + ".1.0", "other");
         string warning = $"Backup jobs must not read {Data}, which keeps the stale files of db 1.0. {Data}.1.0 is not empty.";
-        Assert.Equal([warning], Paths.AddTo(CheckReport.None, Two).Warnings);
+        Problem refusal = await _node.RefusalAsync("POST", "/v1/traffic/db/plan", To(Two));
+        Assert.EndsWith("[StaleFilesOnHost]", refusal.Title, StringComparison.Ordinal);
 
-        await _node.SwitchAsync(Two);
+        await _node.SwitchAsync(Two, AcceptStale);
         Assert.Equal([warning], Paths.Warnings);
         Assert.Equal(["db: 1.0", "db.1.0: other"], Contents());
 
@@ -284,7 +287,7 @@ public sealed class DataPathsTests : IAsyncLifetime
     {
         using (File.Create(Data + "/second.rdb"))
         {
-            await _node.SwitchAsync(Two);
+            await _node.SwitchAsync(Two, AcceptStale);
             Assert.Contains("when no other program uses it", Assert.Single(Paths.Warnings), StringComparison.Ordinal);
         }
 

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Folders;
@@ -31,6 +32,12 @@ internal sealed class CutoverChecks(
     PassedPlans plans
 )
 {
+    public static readonly Rule PortCloses = Rule.Warning(
+        Harm.Access,
+        "Version {version} does not have {ports}, which closes when {older} is stopped.",
+        "To keep those clients, make the release again with {option}."
+    );
+
     /// <summary>Like <see cref="RunAsync"/>, and also lists the open connections.</summary>
     public async Task<CheckReport> PlanAsync(string application, Cutover cutover, CancellationToken cancellation)
     {
@@ -63,6 +70,22 @@ internal sealed class CutoverChecks(
         && !failure.Contains(CutoverRules.Cancelled, StringComparison.Ordinal)
             ? [$"The earlier copy to {cutover.To} was discarded, so the data is copied again. {failure}"]
             : [];
+
+    // Returns the warnings. The way back is never refused for these. Neither is a database upgrade, which has restarted the
+    // server by now, and ends with the host's own unit and folders.
+    private string[] Judge(string application, Cutover cutover, Finding[] findings)
+    {
+        IReadOnlyDictionary<string, string> stored = settings.EnvironmentOf(application);
+        if (cutover.To < cutover.From || stored.ContainsKey(FrontEnd.UpgradeSetting))
+            return findings.Texts(Severity.Warning);
+        string? accepted =
+            stored.GetValueOrDefault("ACCEPT_FINDINGS")
+            ?? store.Find(new(application, cutover.To))?.Manifest.Environment.GetValueOrDefault("ACCEPT_FINDINGS");
+        Finding[] judged = Consent.Parse(accepted).With(cutover.Accept).Judge(findings);
+        return judged.Texts(Severity.Refusal) is [_, ..] refusals
+            ? throw new RefusalException(ProblemCode.CutoverBlocked, string.Join(' ', refusals))
+            : judged.Texts(Severity.Warning);
+    }
 
     private async Task<CheckReport> CheckAsync(
         string application,
@@ -105,13 +128,10 @@ internal sealed class CutoverChecks(
         report = report with { Warnings = [.. report.Warnings, .. bypassed] };
         if (cutover.MovesClients)
             report = dataPaths.AddTo(report, new(application, cutover.To));
-        if (cutover.To < from || PortsOf(from).Except(PortsOf(cutover.To)).ToArray() is not [_, ..] lost)
-            return report;
-        string orPooler = PoolerOf(from).Intersect(lost).Any() ? $" or {PoolerName.PortVariable}" : "";
-        string warning =
-            $"Version {cutover.To} does not have {string.Join(", ", lost)}, which closes when {from} is stopped. "
-            + $"To keep those clients, make the release again with -Port{orPooler}.";
-        return report with { Warnings = [.. report.Warnings, warning] };
+        string[] lost = cutover.To < from ? [] : [.. PortsOf(from).Except(PortsOf(cutover.To))];
+        string option = PoolerOf(from).Intersect(lost).Any() ? $"-Port or {PoolerName.PortVariable}" : "-Port";
+        Finding[] findings = [.. report.Findings, .. PortCloses.When(lost.Length > 0, cutover.To, lost, from, option)];
+        return report with { Warnings = [.. report.Warnings, .. Judge(application, cutover, findings)] };
 
         async Task<CheckReport> RunHookAsync()
         {

@@ -111,7 +111,7 @@ Describe 'A web server without a recipe' {
     It 'stays behind its gateway if the unit of a later version fails' {
         $null = Set-AppFolder wiki Disk /var/lib/disk @on
         $null = Publish-AppVersion (New-Release 2.0 @{ MigrationStart = 'Manual' }) @on | Wait-AppUpgrade -ErrorAction Stop
-        $null = Switch-AppVersion wiki 2.0 -MaxPause 0:01:00 @on 3>$null
+        $null = Switch-AppVersion wiki 2.0 -MaxPause 0:01:00 -Accept StaleFilesOnHost @on 3>$null
         Wait-Until { (Get-AppTraffic wiki @on).Cutover.State -ne 'Running' } -Because 'the switch is cleaned up'
         Invoke-Host $machine 'journalctl -u vmproxy' | Out-String | Should -Match 'migrate hook: Copied\.'
         $null = Stop-AppVersion wiki 1.0 @on -Force 3>$null
