@@ -181,7 +181,10 @@ internal sealed class GuestHost : IGuestHost
                 + "when the guest stops. Write data to a state folder (New-AppRelease -State), and scratch files to "
                 + $"/tmp/cache. {guest.HiddenDataWarning}".TrimEnd()
         );
-        string[] unsaved = [.. folders.Where(folder => !VolatileFiles.IsDisposable(folder)).Select(folder => TerminalText.EscapeLine(folder))];
+        string[] unsaved =
+        [
+            .. folders.Where(folder => !VolatileFiles.IsDisposable(folder)).Select(folder => TerminalText.EscapeLine(folder)),
+        ];
         return unsaved is [] ? (warning, null) : ($"{warning} {AppHealthInfo.FilesInMemory}", unsaved);
     }
 

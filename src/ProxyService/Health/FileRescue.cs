@@ -8,7 +8,13 @@ namespace VersionManager.ProxyService.Health;
 
 /// <summary>Saves the files that a version has only in memory. A failed gate or a peer's tombstone stops a version without
 /// asking an operator.</summary>
-internal sealed class FileRescue(StorageCheck storage, IGuestHost guests, DataFolder data, TimeProvider clock, ILogger<StorageCheck> log)
+internal sealed class FileRescue(
+    StorageCheck storage,
+    IGuestHost guests,
+    DataFolder data,
+    TimeProvider clock,
+    ILogger<StorageCheck> log
+)
 {
     private const string Prefix = "unsaved-";
 

@@ -103,7 +103,10 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             : null;
 
     private StopVersionRequest Request =>
-        new(DrainSec, !NotObsolete, RemoveState, Consent.Accepts(StopCheck.StopsApplication), Reason, SkipMigration) { FinishRequests = _drainSec is null };
+        new(DrainSec, !NotObsolete, RemoveState, Consent.Accepts(StopCheck.StopsApplication), Reason, SkipMigration)
+        {
+            FinishRequests = _drainSec is null,
+        };
 
     /// <inheritdoc/>
     protected override void BeginProcessing()

@@ -146,10 +146,7 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
     private IEnumerable<string> NotInFile(NodeState node) =>
         settings
             .Foreign(node)
-            .Concat(
-                node.Folders.Where(folder => folder.Kind == FolderKind.Socket)
-                    .Select(folder => folder.HostPath)
-            )
+            .Concat(node.Folders.Where(folder => folder.Kind == FolderKind.Socket).Select(folder => folder.HostPath))
             .Concat(IsForeign(node, "CertificatePath") && node.Gateway.CertificatePath is not null ? ["HTTPS"] : [])
             .Concat(IsForeign(node, "TrustedProxy") && node.Gateway.TrustedProxies is [_, ..] ? ["trusted proxies"] : []);
 

@@ -155,7 +155,11 @@ internal sealed class FleetDeployment(
         NodeState[] upgrading = plan.NodesOf(DeploymentAction.RollOut);
         preflight.Problems.AddRange(plan.Problems);
         preflight.AddFindings(plan.Findings);
-        if (plan.Steps.Any(step => step.Action is DeploymentAction.RollOut or DeploymentAction.Start or DeploymentAction.GrantFolders))
+        if (
+            plan.Steps.Any(step =>
+                step.Action is DeploymentAction.RollOut or DeploymentAction.Start or DeploymentAction.GrantFolders
+            )
+        )
             preflight.AddFindings(await CheckFoldersAsync(observed, work).ConfigureAwait(false));
         preflight.SettingsRevision = plan.SettingsRevision;
         if (release.Source is not null && upgrading.Length > 0)

@@ -47,7 +47,10 @@ internal sealed class PrivateFiles(string folder, IEnumerable<string> paths)
         where
             File.Exists(path)
             && File.ReadLines(path).FirstOrDefault()?.EndsWith("PRIVATE KEY-----", StringComparison.Ordinal) == true
-        select PrivateKeyInRelease.Of(file.Path) with { Subjects = [file.Path] };
+        select PrivateKeyInRelease.Of(file.Path) with
+        {
+            Subjects = [file.Path],
+        };
 
     // The path without symbolic links.
     private static string Real(string path, int links = 0)

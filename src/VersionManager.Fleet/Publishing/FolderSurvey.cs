@@ -5,12 +5,20 @@ using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.Publishing;
 
-/// <summary>Reads from the hosts what <see cref="FolderCheck"/> judges. It changes nothing.</summary>
+/// <summary>Reads the hosts' folders for <see cref="FolderCheck"/>, and finds files that a new one would hide.</summary>
 /// <param name="release">The release.</param>
 /// <param name="named">A deployment file's host path for each guest path; null without a file.</param>
 /// <param name="work">The command's output and cancellation.</param>
 internal sealed class FolderSurvey(ReleaseManifest release, IReadOnlyDictionary<string, string>? named, FleetWork work)
 {
+    public static readonly Rule HostFilesHidden = Rule.Warning(
+        Harm.WrongResult,
+        "The folder {path} would start empty on {nodes}, and hide the files that the host has there.",
+        "To keep them, use Import-AppVersion, Set-AppFolder or the deployment file's Folders."
+    );
+
+    private const string RecipeMarker = "recipe/.vm-recipe";
+
     // Prints the same on two hosts if they can have one folder there: on a file system that is not a local one, or as containers
     // of one kernel. A missing folder would be created in its parent.
     private const string Identify = """
@@ -28,19 +36,21 @@ internal sealed class FolderSurvey(ReleaseManifest release, IReadOnlyDictionary<
     /// <param name="others">Further nodes that may have the application.</param>
     public async Task<Finding[]> FindAsync(IReadOnlyList<NodeReference> targets, IEnumerable<NodeReference> others)
     {
-        // Its recipe or hooks check the folders, and each member has its own data.
-        if (release.NeedsCutover() && named is null)
+        // A recipe checks its own folders, and each member has its own data.
+        if (named is null && release.Files.Any(file => file.Path == RecipeMarker))
             return [];
         var folders = await work.AskAsync(
                 targets.Concat(others),
                 (node, timeout) => UnlessBareAsync(node.Client.GetFoldersAsync(release.Application, timeout))
             )
             .ConfigureAwait(false);
+        Finding[] hidden = await FindHiddenAsync(folders.Responses.Where(each => targets.Contains(each.Node)))
+            .ConfigureAwait(false);
         if (
             !FolderCheck.SitePaths(release, named).Any()
             && !folders.Responses.SelectMany(each => each.Value).Any(folder => folder.Kind == FolderKind.Shared)
         )
-            return [];
+            return hidden;
         var versions = await work.AskAsync(
                 folders.Responses.Select(each => each.Node),
                 (node, timeout) => UnlessBareAsync(NodeTraffic.ReadVersionsAsync(node, release.Application, timeout))
@@ -64,7 +74,7 @@ internal sealed class FolderSurvey(ReleaseManifest release, IReadOnlyDictionary<
             if (await IsCommonAsync(check, path, versions.Responses.Select(each => each.Node)).ConfigureAwait(false))
                 common.Add(path);
         }
-        return [.. check.Findings(common)];
+        return [.. hidden, .. check.Findings(common)];
     }
 
     private static async Task<IReadOnlyList<T>> UnlessBareAsync<T>(Task<IReadOnlyList<T>> reading)
@@ -77,6 +87,31 @@ internal sealed class FolderSurvey(ReleaseManifest release, IReadOnlyDictionary<
         {
             return [];
         }
+    }
+
+    // The guest has the host's root, so a release that names such a folder was probably meant to use its files.
+    private async Task<Finding[]> FindHiddenAsync(IEnumerable<(NodeReference Node, IReadOnlyList<FolderInfo> Folders)> hosts)
+    {
+        if (release.Root is not null || release.Files.Any(file => file.Path == RecipeMarker))
+            return [];
+        List<Finding> found = [];
+        foreach (string path in release.State.Concat(release.Shared ?? []).Where(path => release.PathInTree(path) is null))
+        {
+            bool Covers(string? outer) => outer is not null && ReleaseRules.Covers(outer, path);
+            bool IsOwn(FolderInfo folder) =>
+                folder.Application == release.Application && (Covers(folder.GuestPath) || folder.HostPath == path);
+            if (named?.Keys.Any(Covers) == true)
+                continue;
+            string command = ShellText.Join("find", path + "/", "-name", ".*", "-prune", "-o", "-type", "f", "-print", "-quit");
+            SurveyResult<RemoteResult> survey = await work.AskAsync(
+                    hosts.Where(host => !host.Folders.Any(IsOwn)).Select(host => host.Node),
+                    (node, timeout) => node.Connection.RunAsync(command, null, timeout)
+                )
+                .ConfigureAwait(false);
+            if (NodeNames.Of(survey.Responses.Where(each => each.Value.Output != "").Select(each => each.Node)) is [_, ..] nodes)
+                found.Add(HostFilesHidden.Of(path, nodes));
+        }
+        return [.. found];
     }
 
     private async Task<bool> IsCommonAsync(FolderCheck check, string path, IEnumerable<NodeReference> nodes)

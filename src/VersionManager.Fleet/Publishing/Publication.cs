@@ -36,7 +36,11 @@ internal sealed class Publication(ReleaseFolder folder, FleetWork work)
                 (_, error) => work.Output.WriteVerbose(error.Message)
             )
             .ConfigureAwait(false);
-        return work.Allows(NodeNames.Of(nodes), FleetUnsigned.When(unsigned > MostUnsigned, unsigned), NodeErrorKind.FleetUnsigned);
+        return work.Allows(
+            NodeNames.Of(nodes),
+            FleetUnsigned.When(unsigned > MostUnsigned, unsigned),
+            NodeErrorKind.FleetUnsigned
+        );
     }
 
     /// <summary>Checks the daemons. An unreachable node passes, and fails when the release is sent.</summary>

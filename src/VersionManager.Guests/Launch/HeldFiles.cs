@@ -17,7 +17,9 @@ public sealed class HeldFiles : IDisposable
     public static HeldFiles? Of(Guest guest)
     {
         // One part at a time, because the guest can replace a parent with a link.
-        FolderHandle? folder = FolderHandle.Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{guest.ToInfo().Pid}/root/."));
+        FolderHandle? folder = FolderHandle.Open(
+            string.Create(CultureInfo.InvariantCulture, $"/proc/{guest.ToInfo().Pid}/root/.")
+        );
         foreach (string part in GuestLayout.Layers.Split('/', StringSplitOptions.RemoveEmptyEntries))
         {
             using FolderHandle? parent = folder;

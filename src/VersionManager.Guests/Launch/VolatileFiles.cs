@@ -106,6 +106,8 @@ public static partial class VolatileFiles
     private static partial Regex DisposableFolder();
 
     // A log whose name is a number has the writes of a store such as LevelDB.
-    [GeneratedRegex(@"(?<!^\d+)\.(log(\.\d+)?|pid|lock|lck|tmp|pyc|cache)$|^(\.\w*history|\.lesshst|\.viminfo|\.wget-hsts|nohup\.out)$")]
+    [GeneratedRegex(
+        @"(?<!^\d+)\.(log(\.\d+)?|pid|lock|lck|tmp|pyc|cache)$|^(\.\w*history|\.lesshst|\.viminfo|\.wget-hsts|nohup\.out)$"
+    )]
     private static partial Regex DisposableFile();
 }

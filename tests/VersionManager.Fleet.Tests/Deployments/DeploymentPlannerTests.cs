@@ -189,9 +189,14 @@ public sealed class DeploymentPlannerTests
         {
             UnsavedFolders = ["/up"],
         };
-        NodeState WithFiles(NodeState node) => node.Snapshot.Find(health.Version) is null ? node : node with { Health = [health] };
+        NodeState WithFiles(NodeState node) =>
+            node.Snapshot.Find(health.Version) is null ? node : node with { Health = [health] };
 
-        observed = observed with { Nodes = [.. observed.Nodes.Select(WithFiles)], Deleted = [.. observed.Deleted.Select(WithFiles)] };
+        observed = observed with
+        {
+            Nodes = [.. observed.Nodes.Select(WithFiles)],
+            Deleted = [.. observed.Deleted.Select(WithFiles)],
+        };
 
         Assert.Equal(nodes, DeploymentPlanner.Plan(model.File, observed).Findings.SingleOrDefault()?.Arguments[2]);
     }

@@ -132,7 +132,11 @@ public sealed class StopTests(CannedFleet fleet) : IClassFixture<CannedFleet>
         );
 
     private Task<TrafficSurvey?> CheckAsync(StopVersionRequest request, string? accept = null) =>
-        new StopCheck(Old, request, fleet.Work with { Consent = Consent.Parse(accept) }).RunAsync("web", fleet.Nodes, RecordSigner.None);
+        new StopCheck(Old, request, fleet.Work with { Consent = Consent.Parse(accept) }).RunAsync(
+            "web",
+            fleet.Nodes,
+            RecordSigner.None
+        );
 
     private Task<AppVersion> StopAsync(params CannedAnswer[] versions)
     {

@@ -191,7 +191,9 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         ];
         foreach (ReleaseCheck hint in findings.Where(check => !check.Required))
             work.Output.WriteVerbose(hint.Detail);
-        return Releases.Finding.Summarize(findings.Where(check => check.Required).Select(check => Releases.Finding.Error(check.Detail)));
+        return Releases.Finding.Summarize(
+            findings.Where(check => check.Required).Select(check => Releases.Finding.Error(check.Detail))
+        );
     }
 
     /// <summary>Fails if there is a problem so far, or among the further ones.</summary>

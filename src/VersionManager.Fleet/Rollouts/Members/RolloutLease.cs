@@ -61,7 +61,9 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
             ? new NodeException(
                 NodeErrorKind.RolloutLocked,
                 fleet.Application,
-                Consent.None.Judge([RolloutLocked.Of(rival.Holder, fleet.Application, $"{rival.Acquired:u}", Advice)])[0].ToString()
+                Consent
+                    .None.Judge([RolloutLocked.Of(rival.Holder, fleet.Application, $"{rival.Acquired:u}", Advice)])[0]
+                    .ToString()
             )
             : fleet.Interrupted(
                 $"Too few nodes granted the rollout lock of {fleet.Application}, so the rollout holds its position. "

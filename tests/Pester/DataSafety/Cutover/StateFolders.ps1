@@ -64,8 +64,12 @@ Describe 'A state folder over data of the host' {
         Get-VmGuest -Node $node | Where-Object Application -EQ hiding | Should -BeNullOrEmpty
     }
 
-    It 'is reported for any other release' {
-        Publish-Echo covering 7405 @{ State = '/var/lib/postgresql/15/shop' }
+    It 'needs consent for any other release, and is reported' {
+        $with = @{ State = '/var/lib/postgresql/15/shop'; Start = 'run.sh'; Port = 'tcp/7405' }
+        $release = New-TestRelease covering 1.0 @{ 'run.sh' = "#!/bin/sh`n$(Get-EchoCommand tcp/7405)`n" } $with
+        { Publish-AppVersion $release -Node $node -ErrorAction Stop } | Should -Throw '*-Accept HostFilesHidden*'
+
+        $null = Publish-AppVersion $release -Node $node -Accept HostFilesHidden 3>$null | Wait-AppUpgrade -ErrorAction Stop
 
         (Get-AppHealth covering -Node $node 3>$null).Warning | Should -BeLike '*hides*/var/lib/postgresql/15/shop*'
     }
