@@ -21,6 +21,7 @@ public abstract class PostgresqlBatch(CopyMethod upgrade, CopyMethod rollback) :
     protected virtual Release Configure(Release release) =>
         release
             .WithVariable("TEST_NEWER_BIN", NewerPrograms)
+            .WithVariable("ACCEPT_FINDINGS", "StoredLexemes")
             .WithLines("postgresql.conf", "\uFEFFinclude 'more.conf'\r")
             .WithLines("more.conf", "max_prepared_transactions = 2");
 

@@ -42,6 +42,7 @@ public sealed class CarryStory : PostgresqlStory
 {
     protected override async Task PlayAsync()
     {
+        Application.Settings["ACCEPT_FINDINGS"] = "CreateRoleWidens";
         await Application.StartWithQuickLoginAsync(
             Psql.Release("1.0", Servers.DebianPostgresql),
             Psql.Release("2.0", Servers.FromConda("postgresql=18"))

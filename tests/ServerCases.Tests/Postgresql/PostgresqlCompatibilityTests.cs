@@ -29,6 +29,7 @@ public sealed class CompatibilityStory : PostgresqlStory
         try
         {
             Tool.Run("tar", "-xf", Checkout.PathOf("tests/StoredFiles/5edadbf-recipes/postgresql.tar.xz"), "-C", folder);
+            Application.Settings["ACCEPT_FINDINGS"] = "VersionNotFenced,LoopbackTrustsHost";
             await Application.StartWithQuickLoginAsync(
                 WithRules(Earlier("1.0", Programs.Older)),
                 WithRules(Psql.Release("2.0", Programs.NewerOrDebian))

@@ -41,6 +41,9 @@ public sealed class PostgresqlSortOrderTests(SortOrderStory story) : IClassFixtu
     public void Start_RepairNeedsOperator_AdmitsNoClient(string route) => story.AssertFailed(route, "connection to server");
 
     [Fact]
+    public void Health_OrderChangesUnderTheServer_Fails() => story.AssertFailed("health", "IndexesNotRebuilt");
+
+    [Fact]
     public void Repair_Finished_ClosesTemplate0Again() => story.AssertLines("template0", "f");
 
     [Fact]
@@ -86,6 +89,7 @@ public sealed class SortOrderStory : PostgresqlStory
             ExchangeOrdersInPlace();
             await ReindexAsAdvisedAsync();
             await WaitForLogAsync(Older, "IndexesNotRebuilt");
+            Record("health", await Older.RunHookAsync("health"));
             await Application.RestartAsync("1.0");
             await Older.WaitForRowAsync("SELECT 1");
             Record("restarted as advised", await Older.TrySqlAsync(Search));

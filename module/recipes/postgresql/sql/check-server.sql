@@ -16,7 +16,7 @@ SELECT to_json(facts) FROM (SELECT
         FROM pg_auth_members m JOIN pg_roles r ON r.oid = member, to_jsonb(m) options
         WHERE NOT admin_option AND ((options ->> 'inherit_option')::bool <> rolinherit OR NOT (options ->> 'set_option')::bool)
     ) AS members_with_options,
-    ARRAY(SELECT quote_ident(rolname) FROM pg_roles WHERE rolcreaterole AND NOT rolsuper) AS role_creators,
+    ARRAY(SELECT rolname FROM pg_roles WHERE rolcreaterole AND NOT rolsuper) AS role_creators,
     ARRAY(SELECT quote_ident(rolname) FROM pg_authid WHERE rolcanlogin AND coalesce(rolpassword, '') !~ '^SCRAM' AND EXISTS (
         SELECT FROM pg_hba_file_rules
         WHERE type ~ 'host' AND address !~ '^(127\.|::1$|169\.254\.77\.)' AND user_name && ARRAY['all', rolname::text]

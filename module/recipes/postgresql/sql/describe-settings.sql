@@ -88,6 +88,7 @@ SELECT json_build_object(
     'wal', CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_lsn() - '0/0' END,
     'has_fence', :'has_recipe' AND pg_read_binary_file('/tmp/postgresql/postgresql.conf', 0, 9999999, true)
         LIKE '%/inactive.conf%' OR EXISTS (SELECT FROM pg_file_settings WHERE sourcefile ~ '/vmcompose[.]conf$'),
+    'timeline', (SELECT timeline_id FROM pg_control_checkpoint()),
     'settings', (SELECT json_agg(settings) FROM settings),
     'has_replication_role', EXISTS (SELECT FROM pg_roles WHERE rolreplication AND rolcanlogin AND NOT rolsuper),
     'rules', ARRAY(SELECT to_json(rules) FROM rules),

@@ -53,7 +53,8 @@ internal sealed class Container(JsonNode node)
         select new Mount(
             (string)mount["Type"]!,
             (string?)mount["Name"] ?? (string)mount["Source"]!,
-            (string)mount["Destination"]!
+            (string)mount["Destination"]!,
+            IsReadOnly: (bool?)mount["RW"] == false
         );
 
     public IEnumerable<Endpoint> Endpoints =>

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Compose.Docker;
 using VersionManager.Recipes.Compose.Plans;
 using VersionManager.Recipes.Hooks;
@@ -16,7 +17,22 @@ internal sealed record Goal(Release Release, string Volume, string? Change);
 /// <summary>Finds the version that the file asks for, and the one that has the data.</summary>
 internal sealed class Discovery(Engine engine, Project project, Sidecars sidecars, Terminal terminal)
 {
+    public static readonly Rule SocketInSharedVolume = Rule.Warning(
+        Harm.Access,
+        "{container} can only read {volume}, but could write through the socket that the server has there during the upgrade.",
+        "Stop that container until the upgrade is finished."
+    );
+
+    public static readonly Rule ComposeFileOmitted = Rule.Warning(
+        Harm.WrongResult,
+        "{container} was also made from {file}, whose settings would be lost.",
+        "Pass that file with -f."
+    );
+
     private readonly Service _service = project.Service;
+
+    /// <summary>What speaks against starting an upgrade. It does not keep one from being finished or undone.</summary>
+    public List<Finding> Findings { get; } = [];
 
     public Goal ReadGoal()
     {
@@ -53,14 +69,15 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
         string real = Resolve(volume);
         foreach (Container other in engine.FindAll("status=running").Where(each => !own.Contains(each.Id)))
         {
-            bool sharesData = other.Mounts.Select(mount => Resolve(mount.Source)).Any(path => path.IsAtOrBelow(real));
-            if (!sharesData)
+            Mount[] shared = [.. other.Mounts.Where(mount => Resolve(mount.Source).IsAtOrBelow(real))];
+            if (shared is [])
                 continue;
             if (engine.Docker("top", other.Id, "-o", "pid,comm").TryText()?.Contains(" postgres") == true)
                 throw new HookException(
                     $"{other.Name} also runs PostgreSQL with {volume}. If it is this service, pass its project with -p."
                 );
-            terminal.Warn($"{other.Name} mounts {volume}, where the server has a socket until the upgrade is finished.");
+            // One that can write to the data gains nothing.
+            Findings.AddRange(SocketInSharedVolume.When(shared.All(mount => mount.IsReadOnly), other.Name, volume));
         }
     }
 
@@ -74,10 +91,7 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
         if (used is not null && used.Source != goal.Volume && container!.ImageId != goal.Release.ImageId)
             throw new HookException($"{container.Name} has its data in {used.Source}, but the file mounts {goal.Volume} for it.");
         foreach (string file in container is null ? [] : project.OmittedFiles(container))
-            terminal.Warn(
-                $"{container!.Name} was also made from {file}. Unless you pass that with -f, its settings will be lost."
-            );
-
+            Findings.Add(ComposeFileOmitted.Of(container!.Name, file));
         AgentProcess volume = sidecars.VolumeAgent(goal.Release.ImageId, goal.Volume);
         FoundData data = UpgradeDecision.ChooseData(volume.Call(AgentCommand.FindData).Data!, goal.Volume);
         bool hasRunWanted = container?.ImageId == goal.Release.ImageId;

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Compose.Docker;
 using VersionManager.Recipes.Compose.Plans;
 using VersionManager.Recipes.Hooks;
@@ -142,6 +143,8 @@ internal sealed class Operation
             KeepCurrent(following);
             return null;
         }
+        foreach (Finding accepted in _arguments.Consent.Judge(following is null ? _discovery.Findings : []).Require())
+            _terminal.Warn($"{accepted}");
         journal = journal with { Options = ReadOptions().UnionBy(journal.Options, pair => pair.Key).ToDictionary() };
         _terminal.Say($"{_service.Name} goes from {Describe(journal.Source)} to {Describe(journal.Target)}.");
         Container? server = _servers.Find(journal.Source) is { IsRunning: true } ? _servers.Serve(journal) : null;

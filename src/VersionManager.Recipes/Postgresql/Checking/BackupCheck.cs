@@ -45,7 +45,7 @@ internal static partial class BackupCheck
         "pgBackRest fails with PostgreSQL {major} in the newer guest",
         "({error})"
     );
-    public static readonly Rule ArchivingAtRisk = Rule.Warning(Harm.None, "Archiving may fail after the rollback: {cause}");
+    public static readonly Rule ArchivingAtRisk = Rule.Warning(Harm.Loss, "Archiving may fail after the rollback: {cause}");
     public static readonly Rule StanzaUpgrade = Rule.Warning(
         Harm.None,
         "The switch upgrades pgBackRest's stanza to version {version}, so no backup may run meanwhile.",
@@ -72,7 +72,7 @@ internal static partial class BackupCheck
 
     public static Finding Decide(SwitchRequest request, StanzaFacts facts)
     {
-        // A rollback may be urgent.
+        // A rollback may be urgent, so the operator can accept these.
         Finding Obstacle(Finding refusal) => request.IsForward ? refusal : ArchivingAtRisk.Of(refusal.Message);
         return facts switch
         {

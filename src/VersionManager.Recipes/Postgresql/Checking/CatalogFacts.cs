@@ -13,7 +13,8 @@ internal sealed record TargetFacts(
     string BootstrapUser,
     bool ScramOnly,
     List<string> Extensions,
-    Dictionary<string, string> Settings
+    Dictionary<string, string> Settings,
+    List<string>? RoleCreators = null
 );
 
 /// <summary>The output of check-server.sql. Copies counts the databases, and Streams those that are not templates.</summary>

@@ -34,14 +34,14 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
         "(change the identity or the publication)"
     );
     public static readonly Rule SystemUserColumn = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "column {table}.system_user has the name of a function since PostgreSQL 16",
         "(rename it)"
     );
     public static readonly Rule SystemUserColumnInUse = Rule.Refusal(SystemUserColumn.Text, SystemUserColumn.Remedy);
     public static readonly Rule ReservedSchema = Rule.Refusal("schema vmproxy_cutover has a name that the recipe uses");
     public static readonly Rule StoredLexemes = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "PostgreSQL {major} may stem some words differently, so searches can miss values of {columns}",
         "(compute them again after the switch)"
     );
@@ -127,7 +127,8 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
             ),
             .. CheckForeignCode(database.ForeignCode ?? []),
             .. ReservedSchema.When(database.HasReservedSchema),
-            .. Lexemes(StoredLexemes, database.StoredLexemes),
+            // A follower has the stemmer that computed the values before the upgrade.
+            .. Lexemes(StoredLexemes, facts.Method == CopyMethod.Followed ? [] : database.StoredLexemes),
             .. Lexemes(GeneratedLexemes, database.GeneratedLexemes),
             .. database.ViewFunctionsWithoutPath.SelectMany(function =>
                 RefreshWithoutSearchPath.When(facts.Crosses(17), _major, function.Parent, function.Name)

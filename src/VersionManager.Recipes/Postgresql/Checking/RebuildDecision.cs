@@ -23,6 +23,7 @@ internal static class RebuildDecision
         AccessDecision.TargetAdmitsEverybody,
         AccessDecision.TargetIgnoresPatterns,
         AccessDecision.TargetRejectsRules,
+        CopyDecision.CountersRepeat,
         CopyDecision.StoredWalPositions,
         DatabaseDecision.PauseCopyTooLarge,
         DatabaseDecision.ViolatedCheckInPause,
@@ -32,6 +33,7 @@ internal static class RebuildDecision
         ServerDecision.PreparedTransaction,
         ServerDecision.RoleLockedOut,
         ServerDecision.SettingNotCopied,
+        SettingsDecision.HostSocketCloses,
         StandbyDecision.ApplyDelay,
         StandbyDecision.PhysicalSlotLost,
         StandbyDecision.ReplicaCannotFollow,
@@ -41,8 +43,12 @@ internal static class RebuildDecision
         [.. CannotFollow.When(obstacle is not null, older, obstacle), .. RebuildDuringCopy.When(hasOtherCopy)];
 
     /// <summary>What stops only the switch must not keep the older version from following.</summary>
-    public static Finding Relax(Finding finding) =>
-        OfSwitchOnly.Any(rule => rule.Id == finding.Id) ? RollbackWillBeRefused.Of(finding.Message) : finding;
+    public static Finding Relax(Finding finding)
+    {
+        if (finding.Id == DatabaseDecision.StoredLexemes.Id)
+            return Finding.Note(finding.Message);
+        return OfSwitchOnly.Any(rule => rule.Id == finding.Id) ? RollbackWillBeRefused.Of(finding.Message) : finding;
+    }
 
     /// <summary>The steps that a rebuild shares with a switch end their errors with the advice to repeat that.</summary>
     public static Finding Failure(string older, string error) =>

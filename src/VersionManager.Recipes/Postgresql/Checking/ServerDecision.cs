@@ -59,11 +59,6 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
         "Since PostgreSQL 16, CREATEROLE no longer lets {roles} alter, drop or grant existing roles.",
         "Grant those WITH ADMIN OPTION before the switch."
     );
-    public static readonly Rule CreateRoleWidens = Rule.Warning(
-        Harm.None,
-        "Before PostgreSQL 16, CREATEROLE lets {roles} join any role but a superuser, and so run programs on the server.",
-        "Unless they had that right before the upgrade, run ALTER ROLE ... NOCREATEROLE first."
-    );
     public static readonly Rule RoleLockedOut = Rule.Refusal(
         "role {name} has no SCRAM password and would be locked out",
         "(set one, or give the target a pg_hba.conf)"
@@ -118,10 +113,7 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
             ),
             .. _source.MembersWithOptions.SelectMany(role => MembershipOptions.When(_target.Major < 16, role.Name, role.Parent)),
             .. CreateRoleNarrows.When(facts.Crosses(16) && _source.RoleCreators.Count > 0, _source.RoleCreators),
-            .. CreateRoleWidens.When(
-                _source.Major >= 16 && _target.Major < 16 && _source.RoleCreators.Count > 0,
-                _source.RoleCreators
-            ),
+            .. RoleReplication.Widened(_source.Major, _target.Major, _source.RoleCreators, _target.RoleCreators ?? []),
             .. RoleLockedOut.OfEach(_target.ScramOnly ? _source.LoginsWithoutScram : []),
             .. _source.SystemSettings.SelectMany(Judge),
             .. FenceOverrides(),

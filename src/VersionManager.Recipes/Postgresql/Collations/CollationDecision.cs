@@ -38,16 +38,17 @@ internal static class CollationDecision
             + "The repair continues when you have made a change and disconnected, or at the next start."
     );
     public static readonly Rule StandbySortsDifferently = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "Version {version} is a standby, and cannot rebuild its indexes for the changed {libraries}.",
-        "Queries can miss rows until its primary has the same libraries and has restarted. If you promote it, restart it."
+        "Queries can miss rows until its primary has the same libraries and has restarted. If you promote it, restart it. "
+            + $"It starts only with '{Accepted}' in POSTGRES_ACCEPT_CHANGES."
     );
     public static readonly Rule PatroniSortsDifferently = Rule.Refusal(
         "Under Patroni, the recipe cannot rebuild the indexes for the changed {libraries}.",
         $"Restore the libraries. Or add '{Accepted}' to POSTGRES_ACCEPT_CHANGES, and switch to a new version at once."
     );
     public static readonly Rule IndexesNotRebuilt = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "Version {version} runs with indexes from before the change of {libraries}, so queries can miss rows.",
         $"Run {FrontEnd.Current.Restart}, or under Patroni switch to a new version. Either rebuilds them."
     );

@@ -18,13 +18,17 @@ internal sealed class LibraryWatch(Options options)
     /// <summary>Whoever exchanges the data directory holds this, since the record is in there.</summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>Logs a warning once, and keeps it for the health and check hooks.</summary>
+    /// <summary>Whether the operator lets the server run with indexes that do not suit its libraries.</summary>
+    public static bool IsAccepted(Options options, Rule rule) =>
+        options.Accepts(CollationDecision.Accepted) || options.Hook.Consent.Accepts(rule);
+
+    /// <summary>Logs a warning once, and keeps it for the health and check hooks. The start or the health hook judges it.</summary>
     public static void Warn(Options options, Finding warning)
     {
         if (Files.ReadOrEmpty(RepairStatus.WarningFile) == $"{warning}")
             return;
         Files.Replace(RepairStatus.WarningFile, $"{warning}", isDurable: false);
-        options.Hook.Report([warning]);
+        options.Hook.Warn($"{warning}");
     }
 
     public void Run()
@@ -42,7 +46,10 @@ internal sealed class LibraryWatch(Options options)
             LibraryRecord now = _libraries.Observe();
             // A locale was changed in place, or in a shared folder.
             if (known?.Differences(now) is [_, ..] changed)
+                {
+                File.WriteAllText(RepairStatus.UnsuitedFile, "");
                 Warn(options, CollationDecision.IndexesNotRebuilt.Of(version, CollationDecision.Describe(changed)));
+            }
             (known?.After(now) ?? now).Save(options);
         }
         if (!File.Exists(RepairStatus.WarningFile) && _held.Values.Any(file => !file.IsInvalid && Libc.IsUnlinked(file)))

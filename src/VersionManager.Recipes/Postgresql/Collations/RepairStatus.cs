@@ -24,6 +24,9 @@ internal static class RepairStatus
     /// <summary>Holds the guest's warning about its libraries, if any.</summary>
     public const string WarningFile = $"{Options.Sockets}/libraries-warning";
 
+    /// <summary>Exists once the libraries have changed under the running server.</summary>
+    public const string UnsuitedFile = $"{Options.Sockets}/libraries-changed";
+
     /// <summary>The exit status with which the activate hook asks to be run again.</summary>
     public const int StillStarting = 75;
 
@@ -34,10 +37,14 @@ internal static class RepairStatus
 
     /// <summary>Returns whether a repair takes the place of the server.</summary>
     /// <exception cref="HookException">It needs the operator.</exception>
-    public static bool CheckHealth(Hook hook)
+    public static bool CheckHealth(Options options)
     {
         if (Files.ReadOrEmpty(WarningFile) is [_, ..] warning)
-            hook.Warn(warning);
+            {
+            if (File.Exists(UnsuitedFile) && !LibraryWatch.IsAccepted(options, CollationDecision.IndexesNotRebuilt))
+                throw new HookException(warning);
+            options.Hook.Warn(warning);
+        }
         if (File.Exists(RegisteredFile))
             AssertNoProblem();
         return IsOpen;

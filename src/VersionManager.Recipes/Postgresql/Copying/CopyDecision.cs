@@ -12,7 +12,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
         "In rare cases {release} {effect}. The copy then fails or is repaired."
     );
     public static readonly Rule CountersRepeat = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "The target's {counters} are {lag} lower, so clients that store them will see them repeat."
     );
     public static readonly Rule StoredCounters = Rule.Refusal(
@@ -126,8 +126,11 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
                     .Select(bug => (bug, facts.TargetVersion))
             );
 
-    private long Limit(Trait trait, string name) =>
-        facts.With(trait).Any() && !facts.Accepts(name) ? Counters.Most : Counters.Usual;
+    // Clients can keep transaction ids outside of the database. Of OIDs, they keep only those of large objects.
+    private bool MustNotRepeat(Trait trait, string name) =>
+        (trait == Trait.TransactionId || facts.With(trait).Any()) && !facts.Accepts(name);
+
+    private long Limit(Trait trait, string name) => MustNotRepeat(trait, name) ? Counters.Most : Counters.Usual;
 
     private IEnumerable<Finding> BugFindings()
     {
@@ -155,7 +158,9 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
                 continue;
             if (lag <= Limit(trait, name))
                 yield return Finding.Note($"first uses up {lag} {what} on the target, so that none repeats");
-            else if (Limit(trait, name) == Counters.Usual)
+            else if (!MustNotRepeat(trait, name))
+                yield return Finding.Note($"the target's {what} stay {lag} lower");
+            else if (!facts.With(trait).Any())
                 yield return CountersRepeat.Of(what, lag);
             else
                 yield return StoredCounters.Of(what, lag, Names(facts, trait), remedy, name);

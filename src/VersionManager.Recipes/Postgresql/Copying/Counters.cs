@@ -14,7 +14,7 @@ internal readonly record struct Counters(long Transactions, long Oids)
     /// <summary>Every copy uses up this many if it must.</summary>
     public const long Usual = 10_000_000;
 
-    /// <summary>The limit for a server that is known to store the values.</summary>
+    /// <summary>The limit for values that clients may have stored.</summary>
     public const long Most = 200_000_000;
 
     // With this lead, the pause seldom has anything left to do.

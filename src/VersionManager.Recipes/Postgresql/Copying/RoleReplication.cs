@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
@@ -13,6 +14,12 @@ namespace VersionManager.Recipes.Postgresql.Copying;
 /// </summary>
 internal sealed class RoleReplication(ServerPair servers, FollowState state) : IDisposable
 {
+    public static readonly Rule CreateRoleWidens = Rule.Warning(
+        Harm.Access,
+        "Before PostgreSQL 16, CREATEROLE lets {roles} join any role but a superuser, and so run programs on the server.",
+        "Run ALTER ROLE ... NOCREATEROLE first."
+    );
+
     private const string Map = "shobj_description(to_regrole('vmproxy_cutover_apply'), 'pg_authid')";
 
     private readonly Session _older = servers.Target.Open(state.Streamed.FirstOrDefault()?.Name);
@@ -22,6 +29,12 @@ internal sealed class RoleReplication(ServerPair servers, FollowState state) : I
         plan.Baseline.CarriesRoles && FollowState.Load(FollowState.File(servers.Options)) is FollowState state
             ? new(servers, state)
             : null;
+
+    /// <summary>Names the roles that would gain the wider CREATEROLE of old servers. One that has had it gains nothing.</summary>
+    public static Finding[] Widened(int from, int to, IEnumerable<string> creators, IEnumerable<string> onTarget) =>
+        from >= 16 && to < 16 && creators.Except(onTarget).ToArray() is [_, ..] roles
+            ? [CreateRoleWidens.Of(roles) with { Subjects = roles }]
+            : [];
 
     /// <summary>Pairs the servers' roles by the names that they had at the baseline, unless that has been done.</summary>
     public static void Start(Session older, FollowState state)
@@ -53,7 +66,9 @@ internal sealed class RoleReplication(ServerPair servers, FollowState state) : I
         {
             // The roles are read under the lock, or one that a migration has just brought would seem to have been dropped.
             _older.Execute($"BEGIN; SET LOCAL lock_timeout = '{lockTimeoutSeconds}s'; SELECT vmproxy_cutover.lock_roles()");
+            Dictionary<long, string> creators = ReadCreators();
             List<string> kept = FindChanges(newer) is var (definitions, versions) ? Apply(definitions, versions) : [];
+            AssertNoWiderCreators(creators);
             _older.Execute("COMMIT");
             // The superuser may have another password now.
             servers.ForgetTarget();
@@ -94,6 +109,22 @@ internal sealed class RoleReplication(ServerPair servers, FollowState state) : I
     }
 
     public void Dispose() => _older.Dispose();
+
+    private Dictionary<long, string> ReadCreators() =>
+        _older
+            .Query(
+                "SELECT oid::bigint, textsend(rolname) FROM pg_roles WHERE rolcreaterole AND NOT rolsuper",
+                row => (row.GetInt64(0), Session.Name(row, 1))
+            )
+            .ToDictionary();
+
+    // The follower can get clients without a check, when the newer server is down.
+    private void AssertNoWiderCreators(Dictionary<long, string> before)
+    {
+        IEnumerable<string> added = from role in ReadCreators() where !before.ContainsKey(role.Key) select role.Value;
+        if (Widened(servers.Source.Major, servers.Target.Major, added, []) is [var finding] && servers.Hook.Consent.Refuses(finding))
+            throw new ChangeException($"CREATEROLE would give {finding.Arguments[0]} more rights in version {servers.Cutover.To}");
+    }
 
     private (string Definitions, JsonObject Versions)? FindChanges(Session newer)
     {

@@ -17,7 +17,7 @@ internal static class Lifecycle
     /// </summary>
     public static void CheckHealth(Options options)
     {
-        if (RepairStatus.CheckHealth(options.Hook))
+        if (RepairStatus.CheckHealth(options))
             return;
         bool wasInMaintenance = File.Exists(MaintenanceFile);
         string address = options.Hook.Require("VM_ADDRESS");

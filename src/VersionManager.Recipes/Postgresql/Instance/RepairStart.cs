@@ -46,10 +46,11 @@ internal sealed class RepairStart(Options options)
     }
 
     /// <summary>Compares the libraries with the record, and updates it.</summary>
-    /// <exception cref="HookException">They have changed under Patroni.</exception>
+    /// <exception cref="HookException">They have changed for a standby, or under Patroni.</exception>
     public bool IsNeeded(bool isNew, bool hasPatroni)
     {
         File.Delete(RepairStatus.WarningFile);
+        File.Delete(RepairStatus.UnsuitedFile);
         bool isStandby = ((string[])["standby", "recovery"]).Any(name => File.Exists($"{options.Data}/{name}.signal"));
         LibraryRecord? known = isNew ? null : LibraryRecord.Load(options);
         // The host has run an imported server with these libraries a moment ago. LibraryWatch makes the record.
@@ -59,9 +60,10 @@ internal sealed class RepairStart(Options options)
         _record = known?.After(now) ?? now with { Changed = isNew ? [] : [LibraryRecord.Unknown] };
         bool canRepair = !hasPatroni && !isStandby;
         string[] unrepaired = canRepair ? [] : _record.Changed;
-        bool isAccepted = options.Accepts(CollationDecision.Accepted);
+        Rule harm = hasPatroni ? CollationDecision.IndexesNotRebuilt : CollationDecision.StandbySortsDifferently;
+        bool isAccepted = LibraryWatch.IsAccepted(options, harm);
         foreach (Finding warning in CollationDecision.Unrepaired(Version, unrepaired, hasPatroni, isAccepted).Require())
-            LibraryWatch.Warn(options, warning);
+            LibraryWatch.Warn(options, isAccepted ? warning : throw new HookException($"{warning}"));
         _record.Save(options);
         return canRepair && _record.Changed is not [];
     }

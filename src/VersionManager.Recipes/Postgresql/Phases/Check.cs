@@ -53,7 +53,7 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
     {
         servers.Options.Validate();
         CopyMethod method = Examine();
-        return new(method, [.. ServerFirst(_findings)]);
+        return new(method, _hook.Consent.Judge(ServerFirst(_findings)));
     }
 
     /// <summary>Only the first warnings are shown, and those of many databases must not displace the server's.</summary>

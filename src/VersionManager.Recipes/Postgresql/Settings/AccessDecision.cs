@@ -35,7 +35,7 @@ internal static partial class AccessDecision
     );
     public static readonly Rule AccessRulesDiffer = Rule.Warning(Harm.None, "{file} differs: version {version} {changes}.");
     public static readonly Rule VersionNotFenced = Rule.Warning(
-        Harm.None,
+        Harm.Loss,
         "Version {version} lacks the recipe's start script or activate hook, or has an earlier recipe.",
         "While it is not active, programs in its guest can still write to it, and those writes are lost. Stop them first."
     );

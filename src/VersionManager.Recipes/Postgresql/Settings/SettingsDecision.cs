@@ -12,7 +12,8 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         "(run ALTER SYSTEM SET {setting} = {value} there and restart that version, or name it in POSTGRES_ACCEPT_CHANGES)"
     );
     public static readonly Rule LowerLimitTolerated = Rule.Warning(Harm.None, LowerLimit.Text, LowerLimit.Remedy);
-    public static readonly Rule HostSocketCloses = Rule.Refusal(
+    public static readonly Rule HostSocketCloses = Rule.Warning(
+        Harm.Access,
         "{setting} changes from {old} to {new}, which decides who can use the host's socket",
         "(state it in the postgresql.conf of version {version}, or name it in POSTGRES_ACCEPT_CHANGES)"
     );
@@ -26,7 +27,7 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         "Going back will be refused, because that weakens {settings}, unless POSTGRES_ACCEPT_CHANGES names them."
     );
     public static readonly Rule ArchiveNamesCollide = Rule.Warning(
-        Harm.None,
+        Harm.Loss,
         "Both versions have the same archive_command, and their WAL files can have the same names.",
         "Unless it writes to a state folder, give each version its own archive."
     );
@@ -165,7 +166,7 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         where facts.Source.HasHostSocket && source.Name is "unix_socket_permissions" or "unix_socket_group"
         let now = facts.Target.Find(source.Name)?.Now
         where now != source.Now
-        let rule = MayRefuse(source.Name) && now is "0700" or "" ? HostSocketCloses : HostSocketChanges
+        let rule = !_request.Accepts(source.Name) && now is "0700" or "" ? HostSocketCloses : HostSocketChanges
         select rule.Of(source.Name, SettingChange.Quote(source.Now), SettingChange.Quote(now), _request.To);
 
     private Finding[] Archive()
@@ -177,7 +178,9 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
             && _servers.All(server =>
                 server.Find("archive_mode")?.Now != "off" && server.Find("archive_command")?.Now == command
             );
-        bool areClose = Math.Abs((facts.Source.Wal - facts.Target.Wal) ?? 0) < 1L << 40;
+        // A file's name starts with its timeline. A physical copy gets a new one.
+        bool areClose = !facts.IsBeforePhysicalCopy && facts.Source.Timeline == facts.Target.Timeline
+            && Math.Abs((facts.Source.Wal - facts.Target.Wal) ?? 0) < 1L << 40;
         return (areClose ? ArchiveNamesCollide : SameArchiveCommand).When(isShared);
     }
 

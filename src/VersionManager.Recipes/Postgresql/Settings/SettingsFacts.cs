@@ -48,7 +48,8 @@ internal sealed record ServerSettings(
     List<Setting> Settings,
     List<HbaRule> Rules,
     List<string> Maps,
-    string[]? RuleErrors = null
+    string[]? RuleErrors = null,
+    long? Timeline = null
 )
 {
     public static ServerSettings Parse(string json) => JsonSerializer.Deserialize(json, SettingsJson.Default.ServerSettings)!;

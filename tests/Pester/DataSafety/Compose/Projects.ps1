@@ -157,13 +157,13 @@ It 'keeps the old image from starting an empty database in the new mount, and no
     Invoke-Project 'ls -A data' | Should -BeNullOrEmpty
 }
 
-It 'asks for the old image after down if Alpine has made the data, and warns of an omitted file' {
+It 'asks for the old image after down if Alpine has made the data, and refuses an omitted file' {
     Write-Project 15-alpine
     $null = Invoke-Project 'echo "services: { db: { shm_size: 1g } }" >more.yaml'
     Start-Database
     $null = Invoke-Project 'docker compose -f compose.yaml -f more.yaml up -d --wait 2>&1'
     Write-Project 15
-    Invoke-Failing 'vmcompose upgrade --dry-run' | Should -Match 'also made from /root/shop/more.yaml'
+    Invoke-Failing 'vmcompose upgrade --dry-run' | Should -Match 'error: .*also made from /root/shop/more.yaml.*ComposeFileOmitted'
     $null = Invoke-Project 'docker compose down 2>&1'
 
     Invoke-Failing 'vmcompose upgrade --yes' | Should -Match '(?s)is gone.*--from.*1$'
