@@ -36,6 +36,7 @@ public sealed partial class ApplicationStory : PostgresqlStory
             Environment.GetEnvironmentVariable("VM_APPLICATIONS") is null or "",
             "Set VM_APPLICATIONS=1 to download them."
         );
+        Application.Settings["ACCEPT_FINDINGS"] = "StoredLexemes";
         await StartAsync();
         // Guests have their own /tmp.
         string folder = $"/var/tmp/server-cases-{Guid.NewGuid():N}";

@@ -8,8 +8,8 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
     public void Check_RunsTheRolesCodeOnlyAsThatRole() => story.AssertLines("check ran", "a role", "cast role", "index role");
 
     [Fact]
-    public void Check_NamesTheRoleWhereTheServerCannot() =>
-        story.AssertFinding("check", "CodeRunsAsSuperuser", "roles intern, ranger, splitter ", "reverse replication");
+    public void Check_CodeThatNoCopyAvoids_NamesTheRoleToAccept() =>
+        story.AssertFailed("check", "-Accept CodeRunsAsSuperuser:intern,CodeRunsAsSuperuser:splitter.");
 
     [Fact]
     public void Replication_RunsACheckAsTheTablesOwner() => story.AssertLines("replication ran", "replicated role");
@@ -18,10 +18,17 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
     public void Rollback_AfterTheLastColumnPrivilegeIsRevoked_KeepsItRevoked() => story.AssertLines("privileges", "f|");
 
     [Fact]
-    public void Restore_IncludesThePartitionsChecks() => story.AssertLines("in definitions", "intern", "splitter");
+    public void Restore_IncludesThePartitionsChecks() => story.AssertLines("in definitions", "splitter");
 
     [Fact]
     public void Pause_EndsAnOrdinarySessionThatHasTheVerifiersName() => story.AssertLines("posing", "0");
+
+        internal static IEnumerable<string> Told(string log) =>
+            log.Split("LOG:  TOLD ")
+                .Skip(1)
+                .Select(rest => string.Join(' ', rest.Split(' ', '\n')[..2]))
+                .Distinct()
+                .Order(StringComparer.Ordinal);
 
     public sealed class Story : PostgresqlStory
     {
@@ -34,7 +41,9 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
             await Older.SqlAsync(Psql.Include("foreign-code.sql") + "DO 'BEGIN RAISE LOG ''READY''; END'");
             await Wait.UntilAsync(() => Older.Log.Contains("LOG:  READY"));
 
-            Record("check", (await Application.CheckAsync("2.0")).Require("check"));
+            Record("check", await Application.CheckAsync("2.0"));
+            Application.Settings["ACCEPT_FINDINGS"] = "CodeRunsAsSuperuser";
+            (await Application.CheckAsync("2.0")).Require("check");
             Record("check ran", Told(Older.Log.Split("LOG:  READY")[1] + Newer.Log));
 
             await RecordSqlAsync(
@@ -42,7 +51,7 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
                 """
                 \set schema pg_temp
                 \i recipe/sql/tables.sql
-                SELECT DISTINCT author FROM pg_temp.foreign_code() WHERE is_in_definition ORDER BY 1;
+                SELECT DISTINCT author FROM pg_temp.foreign_code() WHERE is_in_definition AND kind = 'Check' ORDER BY 1;
                 """
             );
             await RecordSqlAsync(
@@ -72,12 +81,5 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
                 "SELECT has_column_privilege('reporter', oid, 'salary', 'SELECT'), relacl FROM pg_class WHERE relname = 'staff'"
             );
         }
-
-        private static IEnumerable<string> Told(string log) =>
-            log.Split("LOG:  TOLD ")
-                .Skip(1)
-                .Select(rest => string.Join(' ', rest.Split(' ', '\n')[..2]))
-                .Distinct()
-                .Order(StringComparer.Ordinal);
     }
 }

@@ -53,6 +53,7 @@ public sealed class PostgresqlRemovedFeatureTests(PostgresqlRemovedFeatureTests.
         protected override async Task PlayAsync()
         {
             Application.Settings["POSTGRES_COPY_METHOD"] = "physical";
+            Application.Settings["ACCEPT_FINDINGS"] = "CodeRunsAsSuperuser:pg_monitor";
             await Application.StartWithQuickLoginAsync(
                 Psql.Release("1.0", Servers.FromConda("postgresql=12")),
                 Psql.Release("2.0", Programs.Newer())

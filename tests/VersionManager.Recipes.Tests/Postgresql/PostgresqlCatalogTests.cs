@@ -24,43 +24,6 @@ public sealed class PostgresqlCatalogTests
     };
     private static readonly PrimaryFacts Upgrade = new(Up(), Plain, Target, CopyMethod.Logical) { FreeBytes = 1L << 40 };
 
-    [Theory]
-    [InlineData("Physical", 16, true, "", "")]
-    [InlineData("Physical", 15, true, "", "reverse replication")]
-    [InlineData("Physical", 16, false, "", "replication, reverse replication")]
-    [InlineData("Physical", 16, true, "superuser", "replication, reverse replication")]
-    [InlineData("Logical", 16, true, "", "the restore")]
-    [InlineData("Physical", 16, true, "index", "the restore, the comparison")]
-    [InlineData("Followed", 16, true, "unstreamed", "the pause's copy")]
-    public void ForeignCode_IsNamedWhereASuperuserRunsIt(
-        string method,
-        int source,
-        bool ownersCanApply,
-        string kind,
-        string steps
-    )
-    {
-        PrimaryFacts facts = Upgrade with
-        {
-            Method = Enum.Parse<CopyMethod>(method),
-            Source = Plain with { Major = source },
-            SourceWillFollow = true,
-        };
-        DatabaseFacts database = Empty with
-        {
-            ForeignCode = [new("intern", kind == "index", kind == "index", kind == "unstreamed", kind == "superuser")],
-            OwnersCanApply = ownersCanApply,
-        };
-        var decision = new DatabaseDecision(facts, database, new([], [], [], [], []));
-
-        Expect(steps == "" ? "" : "CodeRunsAsSuperuser", decision.Findings());
-        Says(
-            steps == "" ? "" : $"intern in checks, indexes or generated columns run as a superuser in {steps} (",
-            decision.Findings()
-        );
-        Assert.Equal(kind != "index", decision.AllowsTrial);
-    }
-
     [Fact]
     public void Server_Hazards_AreNamed()
     {

@@ -3,14 +3,10 @@
 
 CREATE TEMPORARY TABLE foreign_expressions AS SELECT * FROM pg_temp.foreign_code();
 
--- The tables of superusers that have another role's code, or may have it through a column's type.
+-- The tables of superusers that have another role's code.
 CREATE TEMPORARY TABLE exposed_tables AS
-SELECT author, relation FROM (
-    SELECT author, relation FROM pg_temp.foreign_expressions
-    UNION
-    SELECT author, attrelid FROM (SELECT DISTINCT author FROM pg_temp.foreign_expressions WHERE relation IS NULL) authors,
-        pg_attribute WHERE atttypid >= 16384
-) code JOIN pg_class c ON c.oid = relation JOIN pg_roles r ON r.oid = relowner WHERE rolsuper AND relkind IN ('r', 'p', 'm');
+SELECT relation FROM pg_temp.foreign_expressions JOIN pg_class c ON c.oid = relation JOIN pg_roles r ON r.oid = relowner
+WHERE rolsuper;
 
 -- Returns the error if a name is not found, or else what the query returns. It undoes the query, which may have changed settings.
 CREATE FUNCTION pg_temp.try(query text) RETURNS text LANGUAGE plpgsql STRICT AS $$
@@ -31,7 +27,7 @@ CREATE PROCEDURE pg_temp.prepare_roles(roles oid[]) LANGUAGE plpgsql AS $$
 DECLARE
     id oid;
 BEGIN
-    FOR id IN SELECT DISTINCT unnest(roles) LOOP
+    FOR id IN SELECT DISTINCT r FROM unnest(roles) r WHERE to_regproc('pg_temp.try_as_' || r) IS NULL LOOP
         EXECUTE format('CREATE FUNCTION pg_temp.try_as_%s(query text) RETURNS text LANGUAGE sql SECURITY DEFINER AS %L', id,
             'SELECT pg_temp.try(query)');
         EXECUTE format('ALTER FUNCTION pg_temp.try_as_%s OWNER TO %s', id, id::regrole);

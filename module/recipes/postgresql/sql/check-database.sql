@@ -52,12 +52,7 @@ SELECT to_json(facts) FROM (SELECT
             AND f.oid >= 16384 AND NOT EXISTS (SELECT FROM unnest(proconfig) entry WHERE starts_with(entry, 'search_path='))
             AND NOT EXISTS (SELECT FROM pg_depend e WHERE (e.classid, e.objid, deptype) = ('pg_proc'::regclass, f.oid, 'e'))
         GROUP BY f.oid) AS view_functions_without_path,
-    ARRAY(SELECT to_json(code) FROM (
-        SELECT DISTINCT author, is_in_definition, is_planned, EXISTS (
-            SELECT FROM tables t WHERE obstacle IS NOT NULL AND t.relation = coalesce(f.relation, t.relation)) AS is_unstreamed,
-            author IN (SELECT author FROM pg_temp.exposed_tables) AS is_in_superusers_table
-        FROM pg_temp.foreign_expressions f) code) AS foreign_code,
-    pg_temp.owners_can_apply() AS owners_can_apply,
+    EXISTS (SELECT FROM pg_temp.foreign_expressions WHERE is_in_definition) AS has_code_in_definitions,
     (SELECT pg_table_size('pg_largeobject') WHERE EXISTS (SELECT FROM pg_largeobject_metadata)) AS large_object_bytes,
     (SELECT sum(pg_table_size(relation)) FROM user_relations WHERE relkind = 'm') AS view_bytes
 ) facts;

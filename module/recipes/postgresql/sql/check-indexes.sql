@@ -22,7 +22,11 @@ BEGIN
         SELECT format('SELECT count(*) FROM ONLY %s %s', relation::regclass, 'WHERE ' || pg_get_expr(indpred, indrelid)),
             array_agg(indexrelid)
         FROM pg_index JOIN pg_class c ON c.oid = indexrelid JOIN pg_am a ON a.oid = relam
-        WHERE indrelid = relation AND relation >= 16384 AND indisvalid AND indisready AND amname = 'btree' GROUP BY 1
+        WHERE indrelid = relation AND relation >= 16384 AND indisvalid AND indisready AND amname = 'btree'
+            -- Unlike amcheck, a query would run a role's predicate as the superuser.
+            AND CASE WHEN indpred IS NULL THEN true
+                ELSE indrelid NOT IN (SELECT f.relation FROM vmproxy_cutover.foreign_code() f WHERE kind = 'Index') END
+        GROUP BY 1
     LOOP
         -- The planner takes no hints, so it gets only one way to count: first without an index, and then with each.
         FOREACH id IN ARRAY 0::oid || indexes LOOP

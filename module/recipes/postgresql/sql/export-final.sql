@@ -33,5 +33,6 @@ WHERE age(xmin) <= age(:'oldest_transaction'::xid)
 \set views 'oid IN (SELECT object::regclass FROM vmproxy_cutover.ddl_log)'
 \ir export-views.sql
 
+SELECT 'CALL vmproxy_cutover.resume_checks();';
 -- This commit is synchronous, so it also flushes everything that the subscription applied.
 SELECT 'COMMIT;';

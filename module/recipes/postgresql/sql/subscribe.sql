@@ -12,14 +12,20 @@ WHERE relkind IN ('r', 'p', 'm') AND :'stops_on_error' AND (NOT EXISTS (SELECT F
 RESET synchronous_commit;
 
 \getenv connection SOURCE_CONNECTION
+-- A table's owner can lose privileges later, so it applies changes only if that keeps its code from a superuser.
+SELECT :SERVER_VERSION_NUM >= 160000 AND vmproxy_cutover.owners_can_apply()
+    AND EXISTS (SELECT FROM vmproxy_cutover.foreign_code()) AS applies_as_owners \gset
 SELECT CASE WHEN :SERVER_VERSION_NUM >= 150000 THEN ', streaming = false, disable_on_error = ' || :'stops_on_error' ELSE '' END
-    -- This option means the subscription's owner. A table's owner can lose privileges later, so it applies changes only if that
-    -- keeps its code from a superuser. The check names the roles where it cannot.
-    || CASE WHEN :SERVER_VERSION_NUM >= 160000
-        AND NOT (vmproxy_cutover.owners_can_apply() AND EXISTS (SELECT FROM vmproxy_cutover.foreign_code()))
-    THEN ', run_as_owner' ELSE '' END AS version_options \gset
+    -- This option means the subscription's owner.
+    || CASE WHEN :SERVER_VERSION_NUM >= 160000 AND NOT :'applies_as_owners' THEN ', run_as_owner' ELSE '' END
+AS version_options \gset
 
 BEGIN;
+-- The final copy resumes these checks. A follower keeps them, because it can get clients without one.
+UPDATE pg_class SET relchecks = 0
+WHERE :'stops_on_error' AND oid IN (SELECT relation FROM vmproxy_cutover.foreign_code() WHERE kind = 'Check')
+    AND NOT (:'applies_as_owners' AND vmproxy_cutover.owner_can_write(oid));
+
 -- The worker parses values with the settings of its owner, which override those of the database. The role has no password.
 SELECT 'CREATE ROLE vmproxy_cutover_apply SUPERUSER LOGIN' WHERE to_regrole('vmproxy_cutover_apply') IS NULL \gexec
 SELECT format('ALTER ROLE vmproxy_cutover_apply IN DATABASE %I SET %I = %L', current_database(), split_part(entry, '=', 1),

@@ -1,4 +1,4 @@
--- Classifies a database's tables. The objects are created in :schema. Tables with a trait in :avoided are not replicated.
+-- Classifies a database's tables, with objects in :schema. Tables whose OID or trait is in :avoided are not replicated.
 \if :{?avoided}
 \else
     \set avoided {}
@@ -68,6 +68,9 @@ BEGIN
     ) THEN
         RETURN 'no key without generated columns';
     END IF;
+    IF relation::oid::text = ANY (avoided) THEN
+        RETURN 'replication would run a role''s function as a superuser';
+    END IF;
     IF avoided <> '{}' THEN
         EXECUTE format('SELECT min(t) FROM %s.traits($1) t WHERE t = ANY ($2)', own_schema) INTO bug USING relation, avoided;
     END IF;
@@ -95,41 +98,4 @@ EXCEPTION WHEN undefined_function OR feature_not_supported THEN
     RETURN 'no key, and a column type without equality';
 END $$;
 
--- The stored expressions through which a role that is no superuser can have code run. Those of a type have no relation. Some
--- also run when a definition is restored, or when a query of their table is planned.
-CREATE FUNCTION :schema.foreign_code() RETURNS TABLE (author text, relation oid, is_in_definition boolean, is_planned boolean)
-LANGUAGE sql AS $$
-    SELECT DISTINCT quote_ident(r.rolname), e.relation, is_in_definition, is_planned
-    FROM (
-        -- Attaching a partition evaluates its checks.
-        SELECT conbin::text, nullif(conrelid, 0), contypid > 0 OR conrelid IN (SELECT inhrelid FROM pg_inherits), false, contypid
-        FROM pg_constraint WHERE contype = 'c'
-        UNION ALL
-        SELECT ':funcid ' || rngsubdiff::oid, NULL, false, true, rngtypid FROM pg_range
-        UNION ALL
-        SELECT ':funcid ' || castfunc, NULL, false, false, castsource FROM pg_cast WHERE oid >= 16384 AND castcontext = 'i'
-        UNION ALL
-        SELECT adbin::text, adrelid, true, false, 0
-        FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> ''
-        UNION ALL
-        SELECT concat(indexprs, indpred), indrelid, true, true, 0 FROM pg_index
-        UNION ALL
-        SELECT partexprs::text, partrelid, true, true, 0 FROM pg_partitioned_table
-        UNION ALL
-        SELECT to_jsonb(s) ->> 'stxexprs', stxrelid, true, true, 0 FROM pg_statistic_ext s
-    ) e (tree, relation, is_in_definition, is_planned, domain)
-        LEFT JOIN pg_class c ON c.oid = e.relation LEFT JOIN pg_type t ON t.oid = domain,
-        regexp_matches(tree, ':(?:op)?funcid (\d+)', 'g') id JOIN pg_proc p ON p.oid = id[1]::oid, pg_roles r
-    WHERE NOT r.rolsuper AND c.relpersistence IS DISTINCT FROM 't' AND (r.oid = proowner
-        -- Built-in functions such as query_to_xml and pg_read_file do what the expression's author asks.
-        OR (r.oid IN (relowner, typowner) AND (provolatile = 'v' OR proname ~ '_to_xml')))
-$$;
-
--- Since 16, a subscription can apply changes as each table's owner, who then needs these privileges and no row security.
-CREATE FUNCTION :schema.owners_can_apply() RETURNS boolean LANGUAGE sql AS $$
-    SELECT NOT EXISTS (
-        SELECT FROM pg_class c JOIN pg_roles r ON r.oid = relowner, unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) privilege
-        WHERE c.oid >= 16384 AND (relkind, relpersistence) = ('r', 'p') AND NOT rolsuper
-            AND (NOT has_table_privilege(relowner, c.oid, privilege)
-                OR (relrowsecurity AND relforcerowsecurity AND NOT rolbypassrls)))
-$$;
+\ir foreign-code.sql

@@ -19,7 +19,9 @@ WHERE nspname = 'vmproxy_cutover' AND rolsuper AND to_regclass('vmproxy_cutover.
             AND (pg_identify_object(classid, objid, 0)).identity ~ '^vmproxy_cutover';
         COMMIT;
     \endif
-    DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_start;
+    SELECT 'CALL vmproxy_cutover.resume_checks()' WHERE to_regproc('vmproxy_cutover.resume_checks') IS NOT NULL \gexec
+
+DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_start;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_rewrite;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_ddl;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_drop;

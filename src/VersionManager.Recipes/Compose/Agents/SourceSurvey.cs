@@ -4,6 +4,7 @@ using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Checking;
+using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
@@ -29,6 +30,8 @@ internal sealed class SourceSurvey(Hook hook, Journal journal)
         ServerProfile profile = Describe(source, options);
         if (journal.IsForward)
             TryTarget(options, source, journal with { Profile = profile });
+        else
+            CheckDowngrade(options, source);
         return profile;
     }
 
@@ -92,6 +95,23 @@ internal sealed class SourceSurvey(Hook hook, Journal journal)
         if (session.Value<bool>("SELECT EXISTS (SELECT FROM pg_tablespace WHERE spcname !~ '^pg_')"))
             return "The server has tablespaces, which vmcompose cannot move.";
         return new FileInfo($"{_data}/pg_wal").LinkTarget is null ? null : "pg_wal is a link, which vmcompose cannot move.";
+    }
+
+    // This container lacks the older server's programs, so the other checks wait for the copy.
+    private void CheckDowngrade(Options options, Server source)
+    {
+        int major = journal.Target.Facts.Major;
+        var facts = new CopyFacts(source.Major * 10000, major * 10000, IsForward: false, [])
+        {
+            PauseCopyBytes = (long)options.PauseCopyMegabytes << 20,
+            Consent = hook.Consent,
+            Code = [.. source.Databases().SelectMany(database => RoleCode.Observe(source, database))],
+        };
+        using Session session = source.Open();
+        hook.Report([
+            .. new RoleCodeDecision(facts, CopyMethod.Logical).Findings(),
+            .. RoleReplication.Widened(source.Major, major, RoleReplication.ReadCreators(session).Values, []),
+        ]);
     }
 
     // An empty server of the new image gets the configuration, and a trial restore of the definitions.

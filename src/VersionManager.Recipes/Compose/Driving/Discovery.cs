@@ -34,6 +34,10 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
     /// <summary>What speaks against starting an upgrade. It does not keep one from being finished or undone.</summary>
     public List<Finding> Findings { get; } = [];
 
+    /// <summary>A container that can write to the data gains nothing from a socket in it.</summary>
+    public static Finding[] JudgeSharing(string container, string volume, Mount[] mounts) =>
+        SocketInSharedVolume.When(mounts.All(mount => mount.IsReadOnly), container, volume);
+
     public Goal ReadGoal()
     {
         ServiceDecision.RequireSupported(_service);
@@ -76,8 +80,7 @@ internal sealed class Discovery(Engine engine, Project project, Sidecars sidecar
                 throw new HookException(
                     $"{other.Name} also runs PostgreSQL with {volume}. If it is this service, pass its project with -p."
                 );
-            // One that can write to the data gains nothing.
-            Findings.AddRange(SocketInSharedVolume.When(shared.All(mount => mount.IsReadOnly), other.Name, volume));
+            Findings.AddRange(JudgeSharing(other.Name, volume, shared));
         }
     }
 

@@ -47,9 +47,6 @@ internal sealed record PrimaryFacts(SwitchRequest Request, SourceFacts Source, T
     /// <summary>Switch-AppVersion -CopyOnly has made the copy, which has taken its disk space already.</summary>
     public bool IsFinished { get; init; }
 
-    /// <summary>Whether the source will follow the target by reverse replication.</summary>
-    public bool SourceWillFollow { get; init; }
-
     public long FreeBytes { get; init; }
 
     /// <summary>Of tablespaces that go to other file systems than the data directory.</summary>
@@ -81,20 +78,8 @@ internal sealed record DatabaseFacts(
     long? ViewBytes
 )
 {
-    public List<ForeignCode>? ForeignCode { get; init; }
-
-    /// <summary>Whether each table's owner has the privileges to replicate into it.</summary>
-    public bool OwnersCanApply { get; init; }
+    public bool HasCodeInDefinitions { get; init; }
 }
-
-/// <summary>A row of foreign_code in tables.sql.</summary>
-internal sealed record ForeignCode(
-    string Author,
-    bool IsInDefinition,
-    bool IsPlanned,
-    bool IsUnstreamed,
-    bool IsInSuperusersTable
-);
 
 internal sealed record UnstreamedTable(string Name, string Obstacle, long Bytes);
 

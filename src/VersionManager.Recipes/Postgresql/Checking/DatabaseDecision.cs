@@ -79,17 +79,11 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
         "(validate or drop it)"
     );
 
-    public static readonly Rule CodeRunsAsSuperuser = Rule.Warning(
-        Harm.None,
-        "functions of the roles {roles} in checks, indexes or generated columns run as a superuser in {steps}",
-        "(review them first, or drop what calls them)"
-    );
-
     private readonly int _major = facts.Target.Major;
     private readonly long _unstreamed = database.Unstreamed.Sum(table => table.Bytes);
 
-    /// <summary>False if a trial restore could run another role's code before the operator has seen the warning.</summary>
-    public bool AllowsTrial => database.ForeignCode?.Exists(code => code.IsInDefinition) != true;
+    /// <summary>False if a trial restore could run another role's code as a superuser.</summary>
+    public bool AllowsTrial => !database.HasCodeInDefinitions;
 
     /// <summary>Objects with the same finding share a line, because the number of warnings is limited.</summary>
     public IEnumerable<Finding> Findings() =>
@@ -125,7 +119,6 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
             .. database.SystemUserColumns.SelectMany(column =>
                 (column.HasDependents ? SystemUserColumnInUse : SystemUserColumn).When(facts.Crosses(16), column.Table)
             ),
-            .. CheckForeignCode(database.ForeignCode ?? []),
             .. ReservedSchema.When(database.HasReservedSchema),
             // A follower has the stemmer that computed the values before the upgrade.
             .. Lexemes(StoredLexemes, facts.Method == CopyMethod.Followed ? [] : database.StoredLexemes),
@@ -134,30 +127,6 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
                 RefreshWithoutSearchPath.When(facts.Crosses(17), _major, function.Parent, function.Name)
             ),
         ];
-
-    // Only since 16 can a subscription apply a change as the table's owner.
-    private Finding[] CheckForeignCode(List<ForeignCode> code)
-    {
-        bool AppliesAsSuperuser(int major, ForeignCode each) =>
-            major < 16 || !database.OwnersCanApply || each.IsInSuperusersTable;
-        bool copies = facts.Method != CopyMethod.Followed;
-        (string Step, Predicate<ForeignCode> Runs)[] steps =
-        [
-            ("the restore", each => facts.Method == CopyMethod.Logical || (copies && each.IsInDefinition)),
-            ("the pause's copy", each => each.IsUnstreamed),
-            ("the comparison", each => each.IsPlanned),
-            ("replication", each => copies && AppliesAsSuperuser(_major, each)),
-            ("reverse replication", each => facts.SourceWillFollow && AppliesAsSuperuser(facts.Source.Major, each)),
-        ];
-        string[] roles = [.. from each in code where steps.Any(step => step.Runs(each)) select each.Author];
-        return CodeRunsAsSuperuser.When(
-            roles.Length > 0,
-            roles.Distinct().Order(StringComparer.Ordinal),
-            from step in steps
-            where code.Exists(step.Runs)
-            select step.Step
-        );
-    }
 
     private Finding[] Lexemes(Rule rule, List<string> columns) =>
         rule.When(columns.Count > 0 && _major != facts.Source.Major, _major, columns);

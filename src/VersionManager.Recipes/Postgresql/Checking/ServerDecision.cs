@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Settings;
 
 namespace VersionManager.Recipes.Postgresql.Checking;

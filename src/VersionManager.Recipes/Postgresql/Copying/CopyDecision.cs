@@ -38,6 +38,8 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
         $"{StoredOids.Remedy}."
     );
 
+    public RoleCodeDecision Code { get; } = new(facts, method);
+
     /// <summary>Why the copy must not be physical, or null.</summary>
     public static string? PhysicalObstacle(CopyFacts facts) =>
         UpgradeSteps(facts, BugAction.AvoidPhysicalCopy)
@@ -64,13 +66,17 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
             .Select(found => found.Bug.Condition!.Value)
             .Distinct();
 
+    /// <summary>Those traits, and the OIDs of further tables of a database, for :avoided in tables.sql.</summary>
+    public string AvoidedIn(string database) =>
+        $"{{{string.Join(',', Avoided().Select(trait => $"{trait}").Concat(Code.Avoided(database).Select(oid => $"{oid}")))}}}";
+
     /// <summary>The traits of the tables that must not be replicated back.</summary>
     public IEnumerable<Trait> UnsafeBackward() =>
         Backward(BugAction.AvoidReplication).Select(found => found.Bug.Condition!.Value);
 
     /// <summary>Why the source must not follow the target, or null.</summary>
     public string? ReverseObstacle() =>
-        Backward(BugAction.AvoidReplication)
+        Code.ReverseObstacle() ?? Backward(BugAction.AvoidReplication)
             .Where(found => !FitsPause(facts, found.Bug))
             .Select(found => Describe(facts, found.Bug, found.Version))
             .FirstOrDefault();
@@ -83,7 +89,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
     /// <summary>How far the copy advances the target's counters.</summary>
     public Counters Limits() => new(Limit(Trait.TransactionId, "transaction_ids"), Limit(Trait.LargeObject, "object_ids"));
 
-    public IEnumerable<Finding> Findings() => [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings()];
+    public IEnumerable<Finding> Findings() => [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings(), .. Code.Findings()];
 
     private static IEnumerable<KnownBug> Affecting(BugRole role, int version, BugAction action) =>
         KnownBugs.All.Where(bug => bug.Role == role && bug.Action == action && bug.Affects(version));

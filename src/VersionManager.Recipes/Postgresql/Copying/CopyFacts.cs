@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
@@ -70,6 +71,13 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
 
     public Func<string, bool> Accepts { get; init; } = _ => false;
 
+    public Consent Consent { get; init; } = Consent.None;
+
+    /// <summary>Whether the copy will become a follower.</summary>
+    public bool IsRebuild { get; init; }
+
+    public IReadOnlyList<RoleCode> Code { get; init; } = [];
+
     public static CopyFacts Observe(ServerPair servers)
     {
         using Session source = servers.Source.Open();
@@ -81,7 +89,7 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
         string? removed = isUpgrade ? RemovedBuiltIns(source, target) : null;
         // A template's objects matter only to pg_upgrade.
         List<Database> databases = servers.Source.Databases().FindAll(each => servers.Cutover.IsForward || !each.IsTemplate);
-        var objects = new List<ObservedObject>[databases.Count];
+        var objects = new (List<ObservedObject> Traits, List<RoleCode> Code)[databases.Count];
         Concurrently.ForEach(
             [.. databases.Index()],
             3,
@@ -92,7 +100,7 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
             source.Value<int>(Version),
             target.Value<int>(Version),
             servers.Cutover.IsForward,
-            [.. objects.SelectMany(found => found)]
+            [.. objects.SelectMany(found => found.Traits)]
         )
         {
             WantsReverseReplication = servers.Options.WantsReverseReplication && !servers.Cutover.IsShadow,
@@ -100,6 +108,9 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
             Lag = Counters.Lag(source, target),
             HasHigherWalPosition = servers.Target.WalPosition() > servers.Source.WalPosition(),
             Accepts = servers.Options.Accepts,
+            Consent = servers.Hook.Consent,
+            IsRebuild = servers.Cutover.IsRebuild,
+            Code = [.. objects.SelectMany(found => found.Code)],
         };
     }
 
@@ -118,27 +129,17 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
         );
     }
 
-    private static List<ObservedObject> Read(ServerPair servers, Database database, string extensions, string? removed)
+    private static (List<ObservedObject>, List<RoleCode>) Read(ServerPair servers, Database database, string extensions, string? removed)
     {
-        Tool psql = servers
-            .Source.Psql(database.Name)
-            .WithVariable("TARGET_EXTENSIONS", extensions)
-            .Set("schema", "pg_temp")
-            .Scripts("tables", "as-owner", "observe");
+        Tool psql = RoleCode.Query(servers.Source, database).WithVariable("TARGET_EXTENSIONS", extensions).Scripts("observe");
         if (removed is not null)
             psql = psql.WithVariable("REMOVED_BUILT_INS", removed).Scripts("incompatible");
-        return
-        [
-            .. RawText
-                .Decode(psql.Run())
-                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .Select(line => line.Split('|', 3))
-                .Select(parts => new ObservedObject(
-                    Enum.Parse<Trait>(parts[0]),
-                    parts[2],
-                    long.Parse(parts[1], CultureInfo.InvariantCulture),
-                    database.Oid
-                )),
-        ];
+        string[] lines = RawText.Decode(psql.Run()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        IEnumerable<ObservedObject> traits =
+            from line in lines.Skip(1)
+            let parts = line.Split('|', 3)
+            let bytes = long.Parse(parts[1], CultureInfo.InvariantCulture)
+            select new ObservedObject(Enum.Parse<Trait>(parts[0]), parts[2], bytes, database.Oid);
+        return ([.. traits], RoleCode.Parse(lines[0], database));
     }
 }

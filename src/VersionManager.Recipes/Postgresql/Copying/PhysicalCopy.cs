@@ -85,6 +85,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
         using (Session session = servers.Source.Open(streamed[0].Name))
             session.Execute("INSERT INTO vmproxy_cutover.markers VALUES (1)");
         tablespaces.AssertAllMapped();
+        servers.Source.Databases().ForEach(database => replication.CheckRoleCode(database, CopyMethod.Physical));
         using IDisposable work = meanwhile();
         servers.Hook.Begin(CopyMeter.Last, "Recovering the base backup");
         Recover(position);
@@ -131,12 +132,12 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
             DropRecreatedPublicSchema(database);
             servers.Hook.Begin(0.85, $"Checking indexes and statistics of database {database.Name}");
             IndexRepair.AfterCopy(servers, database.Name);
-            servers.Target.Loader(database.Name).Set("source_major", servers.Source.Major).Scripts("repair-upgraded").Run();
             servers
                 .Target.Loader(database.Name)
+                .Set("source_major", servers.Source.Major)
                 .Set("schema", "pg_temp")
                 .Set("traits", CopyDecision.Literal(new CopyDecision(replication.Facts, CopyMethod.Physical).Reindexed()))
-                .Scripts("tables", "reindex")
+                .Scripts("tables", "repair-upgraded", "reindex")
                 .Run();
             new CatalogComparison(servers, database, database.Name).CompleteCopy();
             if (!database.IsTemplate)
@@ -238,7 +239,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
             if (!server.HasExited)
             {
                 var copy = Server.Connect(_options, source.Version, sockets, "");
-                copy.Databases().ForEach(database => copy.Loader(database.Name).Scripts("prepare-upgrade").Run());
+                copy.Databases().ForEach(database => copy.Loader(database.Name).Set("schema", "pg_temp").Scripts("tables", "prepare-upgrade").Run());
                 if (copy.Databases().Find(database => servers.Target.ResumesCronIn(database.Name)) is Database jobs)
                     copy.Loader(jobs.Name).Scripts("suspend-cron").Run();
             }

@@ -16,7 +16,7 @@ internal sealed class Replication(ServerPair servers)
     private int _reconnections;
 
     /// <summary>Observed at the first use, so that all steps of a hook decide alike.</summary>
-    public CopyFacts Facts => field ??= CopyFacts.Observe(servers);
+    public CopyFacts Facts { get => field ??= CopyFacts.Observe(servers); private set; }
 
     public string SlotOf(Database database) => $"vmproxy_cutover_{servers.Cutover.Id}_{database.Oid}";
 
@@ -89,10 +89,28 @@ internal sealed class Replication(ServerPair servers)
 
     /// <summary>Installs the recipe's schema in a database of the source, and publishes its tables.</summary>
     public void Publish(Database database, CopyMethod method) =>
-        WithSchemaOptions(servers.Source.Psql(database.Name), method)
+        WithSchemaOptions(servers.Source.Psql(database.Name), new CopyDecision(Facts, method).AvoidedIn(database.Name))
             .Set("rebuild", servers.Cutover.IsRebuild ? servers.Cutover.Id : "")
             .Scripts("publish")
             .Run();
+
+    /// <summary>
+    /// Judges the roles' code in a database again, once its snapshot is taken. A role may have added some since the check, and
+    /// the event trigger reports only what follows the publication.
+    /// </summary>
+    public List<RoleCode> CheckRoleCode(Database database, CopyMethod method)
+    {
+        long[] avoided = new RoleCodeDecision(Facts, method).Avoided(database.Name);
+        List<RoleCode> code = RoleCode.Observe(servers.Source, database);
+        // Without DDL, the source still has the definitions of the snapshot.
+        AssertUnchanged(servers.Source, database.IsTemplate ? [] : [database]);
+        Facts = Facts with { Code = [.. Facts.Code.Where(each => each.Database != database.Name), .. code] };
+        RoleCode[] published = [.. code.Select(each => each with { IsStreamed = each.IsStreamed && !avoided.Contains(each.Relation) })];
+        // It is too late to leave further tables to the pause.
+        var decision = new RoleCodeDecision(Facts with { Code = published, PauseCopyBytes = -1 }, method);
+        servers.Hook.Consent.Judge(decision.Findings()).Require();
+        return code;
+    }
 
     /// <summary>Gives a restored database the same schema and publication. The source hides them from every dump.</summary>
     public void PublishCopy(Database database)
@@ -100,16 +118,19 @@ internal sealed class Replication(ServerPair servers)
         // Without the extension plpgsql, nothing is hidden.
         const string Clear = "DROP SCHEMA IF EXISTS vmproxy_cutover CASCADE; DROP PUBLICATION IF EXISTS vmproxy_cutover;";
         string tables = servers.Source.Psql(database.Name).Scripts("export-publication").Run();
-        WithSchemaOptions(servers.Target.Loader(database.Staged()), CopyMethod.Logical)
+        string avoided = CopyDecision.Literal(new CopyDecision(Facts, CopyMethod.Logical).Avoided());
+        WithSchemaOptions(servers.Target.Loader(database.Staged()), avoided)
             .With("--file=-")
             .Run($"SET synchronous_commit = off;\nBEGIN; {Clear}\n{PsqlSession.Include("install")}COMMIT;\n{tables}");
     }
 
     /// <summary>Asks the publications, because sizes and options may have changed since they were created.</summary>
-    /// <exception cref="HookException">A known bug would lose changes on the way back.</exception>
+    /// <exception cref="HookException">The way back would lose changes, or run a role's code as a superuser.</exception>
     public void AssertReversible(CopyPlan plan)
     {
         var decision = new CopyDecision(Facts, plan.Method);
+        if (decision.Code.ReverseObstacle() is string obstacle)
+            throw new HookException(obstacle);
         Trait[] traits = [.. decision.UnsafeBackward()];
         foreach (Database database in traits.Length == 0 ? [] : plan.Streamed)
         {
@@ -176,9 +197,8 @@ internal sealed class Replication(ServerPair servers)
         return marker;
     }
 
-    private Tool WithSchemaOptions(Tool psql, CopyMethod method) =>
-        psql.Set("blocks_ddl", servers.Options.BlocksDdl)
-            .Set("avoided", CopyDecision.Literal(new CopyDecision(Facts, method).Avoided()));
+    private Tool WithSchemaOptions(Tool psql, string avoided) =>
+        psql.Set("blocks_ddl", servers.Options.BlocksDdl).Set("avoided", avoided);
 
     private bool HasArrived(Session source, Session target, long marker, string timeout)
     {

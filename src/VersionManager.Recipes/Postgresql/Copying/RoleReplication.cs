@@ -66,7 +66,7 @@ internal sealed class RoleReplication(ServerPair servers, FollowState state) : I
         {
             // The roles are read under the lock, or one that a migration has just brought would seem to have been dropped.
             _older.Execute($"BEGIN; SET LOCAL lock_timeout = '{lockTimeoutSeconds}s'; SELECT vmproxy_cutover.lock_roles()");
-            Dictionary<long, string> creators = ReadCreators();
+            Dictionary<long, string> creators = ReadCreators(_older);
             List<string> kept = FindChanges(newer) is var (definitions, versions) ? Apply(definitions, versions) : [];
             AssertNoWiderCreators(creators);
             _older.Execute("COMMIT");
@@ -110,8 +110,9 @@ internal sealed class RoleReplication(ServerPair servers, FollowState state) : I
 
     public void Dispose() => _older.Dispose();
 
-    private Dictionary<long, string> ReadCreators() =>
-        _older
+    /// <summary>The roles with CREATEROLE that are no superusers, by OID.</summary>
+    public static Dictionary<long, string> ReadCreators(Session session) =>
+        session
             .Query(
                 "SELECT oid::bigint, textsend(rolname) FROM pg_roles WHERE rolcreaterole AND NOT rolsuper",
                 row => (row.GetInt64(0), Session.Name(row, 1))
@@ -121,7 +122,7 @@ internal sealed class RoleReplication(ServerPair servers, FollowState state) : I
     // The follower can get clients without a check, when the newer server is down.
     private void AssertNoWiderCreators(Dictionary<long, string> before)
     {
-        IEnumerable<string> added = from role in ReadCreators() where !before.ContainsKey(role.Key) select role.Value;
+        IEnumerable<string> added = from role in ReadCreators(_older) where !before.ContainsKey(role.Key) select role.Value;
         if (Widened(servers.Source.Major, servers.Target.Major, added, []) is [var finding] && servers.Hook.Consent.Refuses(finding))
             throw new ChangeException($"CREATEROLE would give {finding.Arguments[0]} more rights in version {servers.Cutover.To}");
     }

@@ -16,11 +16,10 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
 
     private Tool SourcePsql => servers.Source.Psql(database.Name);
 
-    private Tool SnapshotPsql =>
-        SourcePsql.With(
-            "--command=BEGIN ISOLATION LEVEL REPEATABLE READ;"
-                + (snapshot is null ? "" : $"SET TRANSACTION SNAPSHOT '{snapshot}'")
-        );
+    private Tool SnapshotPsql => SourcePsql.With(BeginSnapshot);
+
+    private string BeginSnapshot =>
+        "--command=BEGIN ISOLATION LEVEL REPEATABLE READ;" + (snapshot is null ? "" : $"SET TRANSACTION SNAPSHOT '{snapshot}'");
 
     /// <summary>A hash of a dump, without the keys that differ each time.</summary>
     public static string Checksum(TextReader dump)
@@ -48,10 +47,16 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
     /// <summary>A statement that fails in a copy whose extensions have other tables or columns.</summary>
     public string ExtensionCheck() => SourcePsql.Scripts("export-extension-columns").Run();
 
-    public void Restore(CopyMeter meter)
+    /// <param name="meter">Measures the rows.</param>
+    /// <param name="suspendsChecks">Whether checks call the functions of ordinary roles.</param>
+    /// <param name="ofOwners">The tables that their owners must load, as patterns by OID.</param>
+    public void Restore(CopyMeter meter, bool suspendsChecks, Dictionary<long, string> ofOwners)
     {
         Server target = servers.Target;
         target.Load(CreationScript(database.Staged()) + Asynchronous + Definitions("--section=pre-data"));
+        Tool withRoutines = WithRoutines(target.Loader(database.Staged()));
+        if (suspendsChecks)
+            withRoutines.Scripts("suspend-checks").Run();
 
         // These come first, because a generated column can need them, as ST_Transform needs spatial_ref_sys.
         List<string> ofExtensions = Tables(ofExtensions: true);
@@ -65,18 +70,23 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
 
         // Large tables get sessions of their own. The first session takes everything else.
         List<string> large = snapshot is null || servers.Options.CopyJobs == 1 ? [] : Tables(ofExtensions: false);
+        large.RemoveAll(ofOwners.ContainsValue);
         List<string[]> parts =
         [
-            [.. large.Concat(ofExtensions).Select(table => $"--exclude-table-data={table}")],
+            [.. large.Concat(ofExtensions).Concat(ofOwners.Values).Select(table => $"--exclude-table-data={table}")],
             .. large.Select(t => (string[])[$"--table={t}"]),
         ];
         Concurrently.ForEach(parts, servers.Options.CopyJobs, part => CopyData(part, meter));
 
         string activity = servers.Hook.Activity!;
         servers.Hook.Progress(meter.Fraction, $"{activity}: building indexes");
-        using RunningTool loader = target.Loader(database.Staged()).With("--file=-").Start();
-        loader.Write($"{Asynchronous}{Definitions("--section=post-data")}BEGIN;\n");
-        Pipe(SnapshotPsql.Set("views", "relispopulated").Scripts("export-views", "export-foreign-keys"), loader, meter);
+        using RunningTool loader = withRoutines.With("--file=-").Start();
+        loader.Write(Asynchronous);
+        Tool source = WithRoutines(SourcePsql).With(BeginSnapshot);
+        if (ofOwners.Count > 0)
+            Pipe(source.Set("tables", $"{{{string.Join(',', ofOwners.Keys)}}}").Scripts("export-rows"), loader, meter);
+        loader.Write($"CALL pg_temp.resume_checks();\n{Definitions("--section=post-data")}BEGIN;\n");
+        Pipe(source.Set("views", "relispopulated").Scripts("export-views", "export-foreign-keys"), loader, meter);
         // Creating an extension can change the settings, as postgis_topology changes the search path.
         loader.Write(SourcePsql.Set("copy", database.Staged()).Scripts("export-database-settings").Run());
         loader.Write("COMMIT;\n", isLast: true);
@@ -91,6 +101,8 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
         if (different.Length > 0)
             throw new HookException($"The copy differs from the source in {string.Join(',', different)}.");
     }
+
+    private static Tool WithRoutines(Tool psql) => psql.Set("schema", "pg_temp").Scripts("tables");
 
     private static void Pipe(Tool from, RunningTool to, CopyMeter meter, bool dropsTimeout = false)
     {

@@ -16,7 +16,7 @@ internal static class DumpAdapter
             if (IsUnwanted(statement, major))
                 continue;
             RemoveInternalOption(statement);
-            SkipForeignKeyCheck(statement, major);
+            SkipValidation(statement, major);
             Downgrade(statement, major);
             statement.AppendTo(output);
         }
@@ -47,12 +47,12 @@ internal static class DumpAdapter
     }
 
     // See export-foreign-keys.sql. Before 18, a partitioned table, which has no ONLY, takes only valid keys.
-    private static void SkipForeignKeyCheck(Statement statement, int major)
+    private static void SkipValidation(Statement statement, int major)
     {
-        bool isKey =
-            statement.StartsWith("ALTER TABLE ONLY _ ADD CONSTRAINT _ FOREIGN KEY")
+        bool scansRows =
+            statement.StartsWith("ALTER TABLE ONLY _ ADD CONSTRAINT _ FOREIGN KEY", "ALTER TABLE _ ADD CONSTRAINT _ CHECK", "ALTER DOMAIN _ ADD CONSTRAINT _ CHECK")
             || (major >= 18 && statement.StartsWith("ALTER TABLE _ ADD CONSTRAINT _ FOREIGN KEY"));
-        if (isKey && statement.Find("NOT VALID") < 0 && statement.Find("NOT ENFORCED") < 0)
+        if (scansRows && statement.Find("NOT VALID") < 0 && statement.Find("NOT ENFORCED") < 0)
             statement.Insert(statement.Count - 1, " NOT VALID");
     }
 

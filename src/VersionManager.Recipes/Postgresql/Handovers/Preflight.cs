@@ -121,7 +121,6 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
             new(servers.Request, source, target, method)
             {
                 FreeBytes = long.MaxValue,
-                SourceWillFollow = servers.Cutover.IsForward,
                 PauseCopyBytes = copy.PauseCopyBytes,
                 UnreachableDatabases = [.. servers.Source.UnreachableDatabases().Select(database => database.Name)],
             };

@@ -145,13 +145,11 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         SourceFacts sourceFacts = Read(source, "check-server", CatalogJson.Default.SourceFacts);
         FollowerSpace space = FollowerLimits.Space(servers.Options);
         long discarded = Teardown.DiscardedBytes(target);
-        bool willFollow = false;
         if (_cutover.IsForward && !_cutover.IsShadow)
         {
             (string? obstacle, string? bug) = (new ReverseReplication(servers).Obstacle(), decision.ReverseObstacle());
             FollowerSpace afterCopy = space with { Free = space.Free + (_finished is null ? discarded - sourceFacts.Bytes : 0) };
             _findings.Add(MethodDecision.WayBack(_cutover.From, obstacle, bug, afterCopy));
-            willFollow = (obstacle ?? bug) is null;
         }
         Tablespaces? tablespaces = _finished is null ? new(servers, method) : null;
         var facts = new PrimaryFacts(
@@ -162,7 +160,6 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         )
         {
             IsFinished = _finished is not null,
-            SourceWillFollow = willFollow,
             FreeBytes = Math.Max(0, servers.FreeBytes(target) + discarded - (_cutover.IsRebuild ? space.Reserve : 0)),
             BytesElsewhere = tablespaces?.BytesElsewhere ?? 0,
             PauseCopyBytes = _replication.Facts.PauseCopyBytes,
@@ -222,7 +219,7 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
             .Source.Psql(database.Name)
             .Set("limit_mb", servers.Options.PauseCopyMegabytes)
             .Set("schema", "pg_temp")
-            .Set("avoided", CopyDecision.Literal(decision.Avoided()))
+            .Set("avoided", decision.AvoidedIn(database.Name))
             .Scripts("tables", "as-owner", "check-database", "check-expressions");
         string[] lines = RawText.Decode(psql.Run()).Split('\n');
         return (

@@ -247,7 +247,7 @@ internal sealed class FinalCopy : IDisposable
     private (PsqlSession Source, PsqlSession Target) Connect(Database database)
     {
         long marker = Convert.ToInt64(_servers.Cutover.Id, 16) | long.MinValue | 1;
-        Tool source = _servers.Source.Psql(database.Name).Set("marker", marker);
+        Tool source = _servers.Source.Psql(database.Name).Set("marker", marker).Set("schema", "vmproxy_cutover");
         return (Keep(new PsqlSession(source)), Keep(new PsqlSession(_servers.Target.Loader(_plan.CopyOf(database)))));
     }
 

@@ -79,7 +79,7 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         string copy = $"vmproxy_cutover_trial_{database.Oid}";
         string definitions = mayRestore ? ReadDefinitions(database) : "";
         // A role may have added a call of its function since the check, and the restore would run that as a superuser.
-        if (hostFolder is not null && definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal))
+        if (definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal) && (hostFolder is not null || HasCodeInDefinitions(database)))
             definitions = "";
         string script =
             new DatabaseDump(servers, database).CreationScript(copy, withTablespace: false)
@@ -94,6 +94,12 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
             File.WriteAllText(passed, "");
         else
             _hook.Report([Setbacks.TrialTimedOut.Of(database.Name)]);
+    }
+
+    private bool HasCodeInDefinitions(Database database)
+    {
+        const string Query = "--command=SELECT 1 FROM pg_temp.foreign_code() WHERE is_in_definition";
+        return servers.Source.Psql(database.Name).Set("schema", "pg_temp").Scripts("tables").With(Query).Run() != "";
     }
 
     private string ReadDefinitions(Database database)

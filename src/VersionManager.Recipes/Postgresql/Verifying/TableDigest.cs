@@ -58,6 +58,13 @@ internal sealed class TableDigest(Table table, TableState state, BlockSums sums)
                 DO $$
                 DECLARE digests refcursor := 'digests';
                 BEGIN
+                    -- After DDL on the source, planning the query could run a role's code. The size waits for DDL in progress.
+                    PERFORM pg_relation_size({Table.Oid});
+                    IF EXISTS (SELECT FROM vmproxy_cutover.ddl_log WHERE command !~ '^REFRESH') THEN
+                        IF NOT EXISTS (SELECT FROM pg_subscription WHERE subname = 'vmproxy_cutover') THEN
+                            CALL vmproxy_cutover.assert_replicable();
+                        END IF;
+                    END IF;
                     OPEN digests NO SCROLL FOR EXECUTE 'WITH blocks (b) AS (SELECT {blocks}) '
                         || convert_from('\x{Convert.ToHexString(Table.Query)}', getdatabaseencoding());
                 END $$;

@@ -1,0 +1,27 @@
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Compose.Agents;
+using VersionManager.Recipes.Compose.Driving;
+using VersionManager.Recipes.Compose.Plans;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class ComposeFindingTests
+{
+    [Theory]
+    [InlineData(true, "SocketInSharedVolume")]
+    [InlineData(false, "")]
+    public void JudgeSharing_ContainerThatWouldGainWrites_IsRefused(bool isReadOnly, string id)
+    {
+        Finding[] findings = Discovery.JudgeSharing("backup", "data", [new Mount("volume", "data", "/data", isReadOnly)]);
+
+        Assert.Equal(id, findings.Where(Consent.None.Refuses).Ids());
+    }
+
+    [Fact]
+    public void Consent_None_RefusesLostSettingsButNotAnArchive()
+    {
+        Finding[] findings = [Discovery.ComposeFileOmitted.Of("db", "more.yaml"), SourceSurvey.ArchiveNeedsBaseBackup.Of()];
+
+        Assert.Equal("ComposeFileOmitted", findings.Where(Consent.None.Refuses).Ids());
+    }
+}
