@@ -102,6 +102,7 @@ public sealed class AbortStory : PostgresqlStory
         );
         Record("tried", await Application.CheckAsync("2.0"));
         // The check does not restore an index that has an ordinary role's function.
+        Application.Settings["ACCEPT_FINDINGS"] = "CodeRunsAsSuperuser:shop";
         await Active.SqlAsync(
             """
             CREATE FUNCTION half(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1 / 2';

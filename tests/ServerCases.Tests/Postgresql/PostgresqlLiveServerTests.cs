@@ -108,6 +108,7 @@ public sealed class LiveServerStory : PostgresqlStory
             CREATE TABLE part PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1);
             """
         );
+        Application.Settings["ACCEPT_FINDINGS"] = "CodeRunsAsSuperuser:app";
         await Application.SwitchAsync("2.0", () => RecordDumpAsync("dump during the upgrade"));
         await Application.FollowUntilAsync();
         await RecordSqlAsync(

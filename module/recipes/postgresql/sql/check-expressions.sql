@@ -86,11 +86,14 @@ WITH RECURSIVE functions AS MATERIALIZED (
                 array_agg(DISTINCT oid) FILTER (WHERE NOT has_path), roots) AS culprits
         FROM reached JOIN bodies USING (oid) WHERE root = ANY (roots)
     ) found, LATERAL (
-        SELECT format('(SELECT %s FROM ONLY %s LIMIT 1000) t', coalesce(quote_ident(domain_column) || ' AS value', '*'),
-                relation::regclass) AS sample,
-            format('(SELECT %s) t', string_agg(format('CAST(%L AS %s) AS %I',
+        -- An expression refers to the whole row by the table's name.
+        SELECT relname AS alias FROM pg_class WHERE oid = relation
+    ) named, LATERAL (
+        SELECT format('(SELECT %s FROM ONLY %s LIMIT 1000) %I', coalesce(quote_ident(domain_column) || ' AS value', '*'),
+                relation::regclass, alias) AS sample,
+            format('(SELECT %s) %I', string_agg(format('CAST(%L AS %s) AS %I',
                 CASE typcategory WHEN 'S' THEN 'a' WHEN 'N' THEN '1' END, format_type(atttypid, atttypmod),
-                CASE attname WHEN domain_column THEN 'value' ELSE attname END), ', ')) AS made_up
+                CASE attname WHEN domain_column THEN 'value' ELSE attname END), ', '), alias) AS made_up
         FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
         WHERE attrelid = relation AND attnum > 0 AND attname = coalesce(domain_column, attname)
     ) sources
