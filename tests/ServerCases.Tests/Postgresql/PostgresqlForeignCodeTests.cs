@@ -49,6 +49,7 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
             await RecordSqlAsync(
                 "in definitions",
                 """
+                SET client_min_messages = warning;
                 \set schema pg_temp
                 \i recipe/sql/tables.sql
                 SELECT DISTINCT author FROM pg_temp.foreign_code() WHERE is_in_definition AND kind = 'Check' ORDER BY 1;
