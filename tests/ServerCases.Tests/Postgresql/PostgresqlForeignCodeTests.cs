@@ -23,12 +23,12 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
     [Fact]
     public void Pause_EndsAnOrdinarySessionThatHasTheVerifiersName() => story.AssertLines("posing", "0");
 
-        internal static IEnumerable<string> Told(string log) =>
-            log.Split("LOG:  TOLD ")
-                .Skip(1)
-                .Select(rest => string.Join(' ', rest.Split(' ', '\n')[..2]))
-                .Distinct()
-                .Order(StringComparer.Ordinal);
+    internal static IEnumerable<string> Told(string log) =>
+        log.Split("LOG:  TOLD ")
+            .Skip(1)
+            .Select(rest => string.Join(' ', rest.Split(' ', '\n')[..2]))
+            .Distinct()
+            .Order(StringComparer.Ordinal);
 
     public sealed class Story : PostgresqlStory
     {

@@ -1,5 +1,3 @@
-using VersionManager.ServerCases.Harness;
-
 namespace VersionManager.ServerCases.Postgresql;
 
 /// <summary>An application with functions of its own goes from Debian's server to 18 and back, without any consent.</summary>

@@ -44,7 +44,16 @@ public sealed class PostgresqlCatalogTests
         Expect("MembershipOptions", Server(Plain with { MembersWithOptions = [new("a", "b")], RoleCreators = ["a"] }, 15));
         Expect("", Server(Plain with { Major = 16, MembersWithOptions = [new("a", "b")], RoleCreators = ["a"] }, 16));
         Expect("CreateRoleWidens", Server(Plain with { Major = 17, RoleCreators = ["a"] }, 15));
-        Expect("", Server(Upgrade with { Source = Plain with { Major = 17, RoleCreators = ["a"] }, Target = Target with { Major = 15, RoleCreators = ["a"] } }));
+        Expect(
+            "",
+            Server(
+                Upgrade with
+                {
+                    Source = Plain with { Major = 17, RoleCreators = ["a"] },
+                    Target = Target with { Major = 15, RoleCreators = ["a"] },
+                }
+            )
+        );
         Expect("DatabaseNameNotUtf8", Server(Upgrade with { UnreachableDatabases = ["caf?"] }));
         Assert.DoesNotContain(
             "RoleLockedOut",

@@ -63,7 +63,8 @@ public sealed class RoleCodeTests
         Assert.Equal(isLeftOut, Decide(facts with { Consent = Consent.Parse(accepted) }).ReverseObstacle() is not null);
     }
 
-    private static CopyFacts Facts(int from, int to, RoleCode code) => new(from * 10000, to * 10000, from < to, []) { Code = [code] };
+    private static CopyFacts Facts(int from, int to, RoleCode code) =>
+        new(from * 10000, to * 10000, from < to, []) { Code = [code] };
 
     private static RoleCodeDecision Decide(CopyFacts facts) => new(facts, CopyMethod.Logical);
 }

@@ -1,6 +1,5 @@
 using Microsoft.Win32.SafeHandles;
 using VersionManager.Contracts.Findings;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
 
@@ -46,7 +45,7 @@ internal sealed class LibraryWatch(Options options)
             LibraryRecord now = _libraries.Observe();
             // A locale was changed in place, or in a shared folder.
             if (known?.Differences(now) is [_, ..] changed)
-                {
+            {
                 File.WriteAllText(RepairStatus.UnsuitedFile, "");
                 Warn(options, CollationDecision.IndexesNotRebuilt.Of(version, CollationDecision.Describe(changed)));
             }

@@ -40,7 +40,7 @@ internal static class RepairStatus
     public static bool CheckHealth(Options options)
     {
         if (Files.ReadOrEmpty(WarningFile) is [_, ..] warning)
-            {
+        {
             if (File.Exists(UnsuitedFile) && !LibraryWatch.IsAccepted(options, CollationDecision.IndexesNotRebuilt))
                 throw new HookException(warning);
             options.Hook.Warn(warning);

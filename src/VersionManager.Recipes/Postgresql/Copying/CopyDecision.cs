@@ -76,7 +76,8 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
 
     /// <summary>Why the source must not follow the target, or null.</summary>
     public string? ReverseObstacle() =>
-        Code.ReverseObstacle() ?? Backward(BugAction.AvoidReplication)
+        Code.ReverseObstacle()
+        ?? Backward(BugAction.AvoidReplication)
             .Where(found => !FitsPause(facts, found.Bug))
             .Select(found => Describe(facts, found.Bug, found.Version))
             .FirstOrDefault();
@@ -89,7 +90,8 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
     /// <summary>How far the copy advances the target's counters.</summary>
     public Counters Limits() => new(Limit(Trait.TransactionId, "transaction_ids"), Limit(Trait.LargeObject, "object_ids"));
 
-    public IEnumerable<Finding> Findings() => [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings(), .. Code.Findings()];
+    public IEnumerable<Finding> Findings() =>
+        [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings(), .. Code.Findings()];
 
     private static IEnumerable<KnownBug> Affecting(BugRole role, int version, BugAction action) =>
         KnownBugs.All.Where(bug => bug.Role == role && bug.Action == action && bug.Affects(version));

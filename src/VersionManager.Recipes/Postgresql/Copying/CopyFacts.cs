@@ -129,7 +129,12 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
         );
     }
 
-    private static (List<ObservedObject>, List<RoleCode>) Read(ServerPair servers, Database database, string extensions, string? removed)
+    private static (List<ObservedObject>, List<RoleCode>) Read(
+        ServerPair servers,
+        Database database,
+        string extensions,
+        string? removed
+    )
     {
         Tool psql = RoleCode.Query(servers.Source, database).WithVariable("TARGET_EXTENSIONS", extensions).Scripts("observe");
         if (removed is not null)

@@ -72,8 +72,9 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication, F
         servers.Hook.Begin(meter.Fraction, $"Copying database {database.Name}");
         List<RoleCode> code = replication.CheckRoleCode(database, CopyMethod.Logical);
         // A restore builds its indexes after the rows, and the server does that as each table's owner.
-        Dictionary<long, string> ofOwners = code
-            .Where(each => each.RunsForRows() && each is { Kind: not CodeKind.Index, OwnerCanLoad: true, Pattern: not null })
+        Dictionary<long, string> ofOwners = code.Where(each =>
+                each.RunsForRows() && each is { Kind: not CodeKind.Index, OwnerCanLoad: true, Pattern: not null }
+            )
             .DistinctBy(each => each.Relation)
             .ToDictionary(each => each.Relation, each => each.Pattern!);
         dump.Restore(meter, suspendsChecks: code.Exists(each => each.Kind == CodeKind.Check), ofOwners);

@@ -239,7 +239,10 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
             if (!server.HasExited)
             {
                 var copy = Server.Connect(_options, source.Version, sockets, "");
-                copy.Databases().ForEach(database => copy.Loader(database.Name).Set("schema", "pg_temp").Scripts("tables", "prepare-upgrade").Run());
+                copy.Databases()
+                    .ForEach(database =>
+                        copy.Loader(database.Name).Set("schema", "pg_temp").Scripts("tables", "prepare-upgrade").Run()
+                    );
                 if (copy.Databases().Find(database => servers.Target.ResumesCronIn(database.Name)) is Database jobs)
                     copy.Loader(jobs.Name).Scripts("suspend-cron").Run();
             }

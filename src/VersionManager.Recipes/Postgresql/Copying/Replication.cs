@@ -16,7 +16,11 @@ internal sealed class Replication(ServerPair servers)
     private int _reconnections;
 
     /// <summary>Observed at the first use, so that all steps of a hook decide alike.</summary>
-    public CopyFacts Facts { get => field ??= CopyFacts.Observe(servers); private set; }
+    public CopyFacts Facts
+    {
+        get => field ??= CopyFacts.Observe(servers);
+        private set;
+    }
 
     public string SlotOf(Database database) => $"vmproxy_cutover_{servers.Cutover.Id}_{database.Oid}";
 
@@ -105,7 +109,10 @@ internal sealed class Replication(ServerPair servers)
         // Without DDL, the source still has the definitions of the snapshot.
         AssertUnchanged(servers.Source, database.IsTemplate ? [] : [database]);
         Facts = Facts with { Code = [.. Facts.Code.Where(each => each.Database != database.Name), .. code] };
-        RoleCode[] published = [.. code.Select(each => each with { IsStreamed = each.IsStreamed && !avoided.Contains(each.Relation) })];
+        RoleCode[] published =
+        [
+            .. code.Select(each => each with { IsStreamed = each.IsStreamed && !avoided.Contains(each.Relation) }),
+        ];
         // It is too late to leave further tables to the pause.
         var decision = new RoleCodeDecision(Facts with { Code = published, PauseCopyBytes = -1 }, method);
         servers.Hook.Consent.Judge(decision.Findings()).Require();

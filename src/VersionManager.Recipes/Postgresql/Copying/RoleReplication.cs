@@ -123,8 +123,13 @@ internal sealed class RoleReplication(ServerPair servers, FollowState state) : I
     private void AssertNoWiderCreators(Dictionary<long, string> before)
     {
         IEnumerable<string> added = from role in ReadCreators(_older) where !before.ContainsKey(role.Key) select role.Value;
-        if (Widened(servers.Source.Major, servers.Target.Major, added, []) is [var finding] && servers.Hook.Consent.Refuses(finding))
-            throw new ChangeException($"CREATEROLE would give {finding.Arguments[0]} more rights in version {servers.Cutover.To}");
+        if (
+            Widened(servers.Source.Major, servers.Target.Major, added, []) is [var finding]
+            && servers.Hook.Consent.Refuses(finding)
+        )
+            throw new ChangeException(
+                $"CREATEROLE would give {finding.Arguments[0]} more rights in version {servers.Cutover.To}"
+            );
     }
 
     private (string Definitions, JsonObject Versions)? FindChanges(Session newer)

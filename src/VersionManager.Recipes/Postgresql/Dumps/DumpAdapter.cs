@@ -50,8 +50,11 @@ internal static class DumpAdapter
     private static void SkipValidation(Statement statement, int major)
     {
         bool scansRows =
-            statement.StartsWith("ALTER TABLE ONLY _ ADD CONSTRAINT _ FOREIGN KEY", "ALTER TABLE _ ADD CONSTRAINT _ CHECK", "ALTER DOMAIN _ ADD CONSTRAINT _ CHECK")
-            || (major >= 18 && statement.StartsWith("ALTER TABLE _ ADD CONSTRAINT _ FOREIGN KEY"));
+            statement.StartsWith(
+                "ALTER TABLE ONLY _ ADD CONSTRAINT _ FOREIGN KEY",
+                "ALTER TABLE _ ADD CONSTRAINT _ CHECK",
+                "ALTER DOMAIN _ ADD CONSTRAINT _ CHECK"
+            ) || (major >= 18 && statement.StartsWith("ALTER TABLE _ ADD CONSTRAINT _ FOREIGN KEY"));
         if (scansRows && statement.Find("NOT VALID") < 0 && statement.Find("NOT ENFORCED") < 0)
             statement.Insert(statement.Count - 1, " NOT VALID");
     }

@@ -79,7 +79,10 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         string copy = $"vmproxy_cutover_trial_{database.Oid}";
         string definitions = mayRestore ? ReadDefinitions(database) : "";
         // A role may have added a call of its function since the check, and the restore would run that as a superuser.
-        if (definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal) && (hostFolder is not null || HasCodeInDefinitions(database)))
+        if (
+            definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal)
+            && (hostFolder is not null || HasCodeInDefinitions(database))
+        )
             definitions = "";
         string script =
             new DatabaseDump(servers, database).CreationScript(copy, withTablespace: false)

@@ -179,7 +179,9 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
                 server.Find("archive_mode")?.Now != "off" && server.Find("archive_command")?.Now == command
             );
         // A file's name starts with its timeline. A physical copy gets a new one.
-        bool areClose = !facts.IsBeforePhysicalCopy && facts.Source.Timeline == facts.Target.Timeline
+        bool areClose =
+            !facts.IsBeforePhysicalCopy
+            && facts.Source.Timeline == facts.Target.Timeline
             && Math.Abs((facts.Source.Wal - facts.Target.Wal) ?? 0) < 1L << 40;
         return (areClose ? ArchiveNamesCollide : SameArchiveCommand).When(isShared);
     }

@@ -163,7 +163,8 @@ It 'asks for the old image after down if Alpine has made the data, and refuses a
     Start-Database
     $null = Invoke-Project 'docker compose -f compose.yaml -f more.yaml up -d --wait 2>&1'
     Write-Project 15
-    Invoke-Failing 'vmcompose upgrade --dry-run' | Should -Match 'error: .*also made from /root/shop/more.yaml.*ComposeFileOmitted'
+    Invoke-Failing 'vmcompose upgrade --dry-run' |
+        Should -Match 'error: .*also made from /root/shop/more.yaml.*ComposeFileOmitted'
     $null = Invoke-Project 'docker compose down 2>&1'
 
     Invoke-Failing 'vmcompose upgrade --yes' | Should -Match '(?s)is gone.*--from.*1$'
