@@ -3,6 +3,7 @@
 function Start-Cluster {
     param([psobject] $Run)
     $Run.VmNodes | Set-AppSetting etcd ETCD_MEMBERS (($Run.Hosts | ForEach-Object Address) -join ' ')
+    $Run.VmNodes | Set-AppSetting etcd ETCD_LISTEN_CLIENT_URLS http://0.0.0.0:2379
     $publish = {
         param([string] $Folder, [string] $Version, [int] $TimeoutSeconds, [bool] $IsEarlierModule)
         # The daemons are still the earlier build's.

@@ -33,7 +33,13 @@ function New-StoredRelease([string] $Recipe, [string] $Version, [string] $Folder
     $null = New-Item $Folder -ItemType Directory
     $files = $servers[$Recipe].Files
     foreach ($name in $files.Keys) { Set-Content "$Folder/$name" $files[$name] -NoNewline }
-    $environment = $Recipe -eq 'mysql' ? @{ MYSQL_BIN = Get-ProgramFolder mysql 1.0 } : @{}
+    # The client is on another host.
+    $environment = switch ($Recipe) {
+        mysql { @{ MYSQL_BIN = Get-ProgramFolder mysql 1.0; MYSQL_ROOT_HOST = '%' } }
+        postgresql { @{ POSTGRES_NODE_CONFIG = "listen_addresses = '*'" } }
+        etcd { @{ ETCD_LISTEN_CLIENT_URLS = 'http://0.0.0.0:2379' } }
+        default { @{} }
+    }
     New-AppRelease $Folder $Recipe $Version -Recipe $Recipe -MigrationStart Manual -Environment $environment
 }
 

@@ -2,7 +2,10 @@
 Describe 'The upgrade from 1.0 to 2.0' {
     It 'fails no request and keeps every write' {
         $ErrorActionPreference = 'Stop'
-        $old, $new = '1.0', '2.0' | ForEach-Object { New-AppRelease "$TestDrive/$_" cache $_ -Recipe redis }
+        $old, $new = '1.0', '2.0' | ForEach-Object {
+            $null = New-Item "$TestDrive/$_/redis.conf" -Force -Value 'protected-mode no'    # admits the test's clients
+            New-AppRelease "$TestDrive/$_" cache $_ -Recipe redis
+        }
         $write = { param($address, $number) redis-cli -e -h $address RPUSH written $number }
         Use-VmTestbed -Nodes 3 -LogPath ./testbed-logs {
             param($hosts)

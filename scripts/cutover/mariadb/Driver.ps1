@@ -9,7 +9,7 @@ function Initialize-MariadbNode {
 function Get-MariadbRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
     if (-not $Demo.Driver['Imports']) { Set-Content "$Tree/my.cnf" '[mysqld]', 'skip-name-resolve', 'sync-binlog = 1' }
-    $environment = @{ MYSQL_BIN = Get-DemoProgram -Demo $Demo -Version $Version }
+    $environment = @{ MYSQL_BIN = Get-DemoProgram -Demo $Demo -Version $Version; MYSQL_ROOT_HOST = '%' }
     @{ Recipe = 'mysql'; Environment = $environment; Clustered = [bool]$Demo.Driver['Topology'] }
 }
 

@@ -15,7 +15,7 @@ function Initialize-MysqlNode {
 function Get-MysqlRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
     if (-not $Demo.Driver['Imports']) { Copy-Item (Join-Path $PSScriptRoot 'my.cnf') $Tree }
-    $environment = @{ MYSQL_BIN = Get-DemoProgram -Demo $Demo -Version $Version }
+    $environment = @{ MYSQL_BIN = Get-DemoProgram -Demo $Demo -Version $Version; MYSQL_ROOT_HOST = '%' }
     @{ Recipe = 'mysql'; Environment = $environment; Clustered = [bool]$Demo.Driver['Topology'] }
 }
 

@@ -13,6 +13,7 @@ function Initialize-PostgresqlNode {
 function Get-PostgresqlRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
     Add-Content -Path (Join-Path $Tree 'postgresql.conf') -Value "cluster_name = 'release $Version'"
+    if (-not $Demo.Driver['Imports']) { Add-Content "$Tree/postgresql.conf" "listen_addresses = '*'" }
     $environment = @{ POSTGRES_BIN = Get-DemoProgram -Demo $Demo -Version $Version }
     # An import finds the host's own PgBouncer.
     if (-not $Demo.Driver['Imports']) { $environment.POOLER_PORT = '6432' }

@@ -201,7 +201,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     public SwitchParameter ReadOnlyRoot { get; set; }
 
     /// <summary>Clients that connect to 127.0.0.1 on the node reach 127.0.0.1 in the guest, and appear as 127.0.0.1. The
-    /// application may then listen on loopback only. A recipe's default does not apply with -Start or -Isolation Uml.</summary>
+    /// application may then listen on loopback only. A recipe's default does not apply with -Isolation Uml, or with a -Start
+    /// that does not name recipe/start.sh; for MySQL, with any -Start.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public SwitchParameter LoopbackClients { get; set; }
 

@@ -56,6 +56,14 @@ internal sealed record ReleaseRequest
     /// <summary>Whether the migrate hook runs once if the release allows it. An image's volumes can rule that out.</summary>
     public bool PrefersMigrationOnce { get; init; }
 
+    // A start script of the user's own, and MySQL's accounts, may admit local clients by their other address.
+    private bool StartsByRecipe =>
+        Start is not { Length: > 0 }
+        || (
+            !"mysql".Equals(Recipe, StringComparison.OrdinalIgnoreCase)
+            && Start.Any(word => word.Contains("recipe/start.sh", StringComparison.Ordinal))
+        );
+
     /// <summary>The manifest without its files. Each argument overrides the recipe's default.</summary>
     public ReleaseManifest Manifest(ReleaseManifest? defaults)
     {
@@ -78,10 +86,8 @@ internal sealed record ReleaseRequest
             ReadOnlyRoot = ReadOnlyRoot ?? (Start is not { Length: > 0 } && defaults?.ReadOnlyRoot == true),
             Ports = Port?.Select(port => port.ToString()).ToArray() ?? defaults?.Ports,
             HostPorts = HostPort?.Select(port => port.ToString()).ToArray() ?? defaults?.HostPorts,
-            // A start script of the user's own may admit local clients by their other address.
             LoopbackClients =
-                LoopbackClients
-                ?? (defaults is { LoopbackClients: true } && Start is not { Length: > 0 } && Isolation != Isolation.Uml),
+                LoopbackClients ?? (defaults is { LoopbackClients: true } && StartsByRecipe && Isolation != Isolation.Uml),
             State = State ?? defaults?.State,
             Isolation = Isolation,
             Memory = Memory ?? defaults?.Memory,

@@ -20,7 +20,7 @@ internal static class HostRules
     );
 
     public static readonly Rule PortOpensAtLoopback = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "Port {port} also opens at 127.0.0.1, where the recipe's hooks connect.",
         "If a firewall keeps the host's own users from the port, extend its rule to that address."
     );

@@ -61,6 +61,12 @@ Describe 'New-AppRelease -Recipe' -Tag Unit {
         ($release.files | Where-Object path -Like '*.sh').mode | Should -Match '^0755$'
     }
 
+    It "keeps loopback clients for a start command that runs the recipe's" {
+        $null = New-AppRelease $folder db 1.0 '/bin/sh', '-c', 'exec recipe/start.sh' -Recipe redis
+
+        (Read-Release $folder).loopbackClients | Should -BeTrue
+    }
+
     It 'lets parameters override the defaults' {
         $null = New-AppRelease $folder db 1.0 /bin/own -Recipe etcd -User root -Port tcp/1234 -Clustered:$false `
             -CheckHook /bin/true -MigrationStart Manual -Environment @{ LEVEL = 3 }

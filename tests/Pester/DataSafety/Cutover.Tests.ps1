@@ -15,7 +15,8 @@ BeforeAll {
 
     function Publish-Cache([string] $Application, [string] $Version, [int] $Port, [string[]] $On, [hashtable] $Hook = @{}) {
         $with = @{ Recipe = 'redis'; Port = "tcp/$Port"; Environment = @{ REDIS_PORT = "$Port" }; MigrationStart = 'Manual' }
-        Publish-Standby (New-TestRelease $Application $Version @{ 'notes.txt' = $Version } ($with + $Hook)) $On
+        $files = @{ 'notes.txt' = $Version; 'redis.conf' = "protected-mode no`n" }
+        Publish-Standby (New-TestRelease $Application $Version $files ($with + $Hook)) $On
     }
 }
 

@@ -74,6 +74,7 @@ Describe 'etcd on a host without systemd' -Tag DataSafety {
                 $environment = @{
                     ETCD_BIN = Get-ProgramFolder etcd $version; ETCD_MEMBERS = $machine.Address
                     ETCD_CLIENT_CRL_FILE = 'revoked.crl'; ETCD_PEER_PORT = '2381'
+                    ETCD_LISTEN_CLIENT_URLS = 'http://0.0.0.0:2379'
                 }
                 $folder = New-Item "$TestDrive/$version" -ItemType Directory
                 (New-AppRelease $folder etcd $version -Recipe etcd -Port tcp/2379, tcp/2381 -Environment $environment).Path

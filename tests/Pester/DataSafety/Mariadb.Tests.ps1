@@ -339,6 +339,7 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
         $null = Invoke-Host $machine 'systemctl stop mariadb'
         $env:MYSQL_PWD = "$(New-Guid)"
         $environment = @{ MYSQL_BIN = '/usr/bin'; MYSQL_ROOT_PASSWORD = $env:MYSQL_PWD; MYSQL_NODE_CONFIG = 'skip_name_resolve' }
+        $environment.MYSQL_ROOT_HOST = '%'
         $folders = foreach ($version in '1.0', '2.0') {
             (New-AppRelease "$TestDrive/hooks-$version" hooks $version -Recipe mysql -Environment $environment).Path
         }

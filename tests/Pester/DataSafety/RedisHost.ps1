@@ -44,7 +44,9 @@ function Import-Server([hashtable] $Server) {
 # 1.0 is Debian's Redis. 2.0 is Valkey if micromamba is installed.
 function New-RedisRelease([string] $Name, [version] $Version, [int[]] $Port, [hashtable] $With = @{}) {
     $folder = New-Item -ItemType Directory "$TestDrive/$Name-$Version" -Force
-    if (-not (Test-Path "$folder/redis.conf")) { Set-Content "$folder/redis.conf" "port $Port", 'repl-diskless-sync-delay 0' }
+    if (-not (Test-Path "$folder/redis.conf")) {
+        Set-Content "$folder/redis.conf" "port $Port", 'protected-mode no', 'repl-diskless-sync-delay 0'
+    }
     New-AppRelease $folder $Name $Version -Recipe redis -Port ($Port -replace '^', 'tcp/') -MigrationStart Manual -Force `
         -Environment @{ REDIS_BIN = Get-ProgramFolder redis $Version } @With
 }

@@ -9,7 +9,7 @@ Describe 'An etcd member whose release has the certificates, and names them in f
             Copy-Item $demo.Driver.Certificates $tree -Recurse
             chmod -R a+rX $tree
             New-AppRelease $tree etcd $Version -Recipe etcd -Start (@('recipe/start.sh') + $strict) -MigrationStart Manual `
-                -Environment @{ ETCD_MEMBERS = $address } -WarningAction Ignore
+                -Environment @{ ETCD_MEMBERS = $address; ETCD_LISTEN_CLIENT_URLS = 'https://0.0.0.0:2379' } -WarningAction Ignore
         }
 
         $demo = New-EtcdDemo -Nodes 1

@@ -27,7 +27,7 @@ Describe 'The mysql recipe' -Tag Long -Skip:$noMysql {
         $env:PATH, $env:MYSQL_PWD = "${path}:$(Get-ProgramFolder mysql 2.0)", "$(New-Guid)"
         $folders = foreach ($version in '1.0', '2.0') {
             $environment = @{ MYSQL_BIN = Get-ProgramFolder mysql $version; MYSQL_ROOT_PASSWORD = $env:MYSQL_PWD }
-            $environment.MYSQL_NODE_CONFIG = 'skip_name_resolve'
+            $environment.MYSQL_NODE_CONFIG, $environment.MYSQL_ROOT_HOST = 'skip_name_resolve', '%'
             (New-AppRelease "$TestDrive/$version" db $version -Recipe mysql -User nobody -Environment $environment).Path
         }
         $test = @{

@@ -71,7 +71,7 @@ Describe 'The package' -Tag Long {
         $null = Invoke-AsOperator {
             $null = Connect-VmNode $address -UserName root -KeyFilePath key -KnownHostsPath known_hosts | Install-VmNode
             foreach ($version in '1.0', '2.0') {
-                $null = New-Item "$version/redis.conf" -Force -Value "port 6379`n"
+                $null = New-Item "$version/redis.conf" -Force -Value "protected-mode no`n"
                 New-AppRelease $version cache $version -Recipe redis | Invoke-AppUpgrade -ObserveSec 0 -Retire
                 redis-cli -h $address RPUSH written $version
             }

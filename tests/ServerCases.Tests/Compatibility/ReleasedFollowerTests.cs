@@ -37,6 +37,7 @@ public sealed class ReleasedFollowerStory : PostgresqlStory
             string stored = Checkout.PathOf($"tests/StoredFiles/{program.Commit}-recipes/postgresql.tar.xz");
             Tool.Run("tar", "-xf", stored, "-C", folder, "--strip-components=1", "release");
             Release current = Psql.Release("2.0", Servers.DebianPostgresql)
+                .Opened()
                 .WithLines("postgresql.conf", "shared_preload_libraries = 'pg_cron'");
             await UpgradeAsync(
                 current with

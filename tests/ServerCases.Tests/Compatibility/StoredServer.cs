@@ -89,6 +89,11 @@ public sealed class StoredServer(string release, string recipe) : IAsyncDisposab
             _ => ("REDIS_PASSWORD", Password),
         };
         _application.Settings[name] = value;
+        // The client uses the node's address, at which the earlier recipes listened by default.
+        if (recipe == "etcd")
+            _application.Settings["ETCD_LISTEN_CLIENT_URLS"] = "http://0.0.0.0:2379";
+        if (recipe == "postgresql")
+            _application.Settings["POSTGRES_NODE_CONFIG"] = "listen_addresses = '*'";
         Guest guest = _application.Add(Configure(version))[0];
         string state = guest.Node.StateFolder("1.0");
         Tool.Run("tar", "-xf", $"{_stored}.tar.xz", "-C", $"{state}/../..", "state");

@@ -23,7 +23,7 @@ public sealed class EtcdEarlierRecipeTests : IAsyncLifetime
     [Fact]
     public async Task Check_OfAReleaseThatDropsAnObservedRule_RefusesIt()
     {
-        await _application.StartAsync(Etcdctl.Release("2.0"));
+        await _application.StartAsync(Etcdctl.Release("2.0").Opened());
 
         Assert.Matches("would weaken access.*ETCD_CORS", await _application.RefusalAsync("2.0"));
     }
@@ -33,7 +33,7 @@ public sealed class EtcdEarlierRecipeTests : IAsyncLifetime
     [InlineData(false, "old")]
     public async Task Rollback_ToTheRestartedStaleVersion_MovesTheWriteBlock(bool copies, string expected)
     {
-        Guest newer = await _application.StartAsync(Etcdctl.Release("2.0").WithVariable("ETCD_CORS", Origin));
+        Guest newer = await _application.StartAsync(Etcdctl.Release("2.0").Opened().WithVariable("ETCD_CORS", Origin));
         Guest older = _application.Active;
         await older.PutAsync("key", "old");
         await _application.SwitchAsync("2.0");
@@ -52,7 +52,7 @@ public sealed class EtcdEarlierRecipeTests : IAsyncLifetime
     [Fact]
     public async Task Activate_WhileTheNewerVersionIsDown_TakesWritesAfterTheRemedy()
     {
-        Guest newer = await _application.StartAsync(Etcdctl.Release("2.0").WithVariable("ETCD_CORS", Origin));
+        Guest newer = await _application.StartAsync(Etcdctl.Release("2.0").Opened().WithVariable("ETCD_CORS", Origin));
         Guest older = _application.Active;
         Cutover cutover = await _application.SwitchAsync("2.0");
         await newer.KillAsync();

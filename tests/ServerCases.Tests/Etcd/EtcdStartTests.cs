@@ -22,6 +22,16 @@ public sealed class EtcdStartTests(EtcdBackup backup) : IClassFixture<EtcdBackup
     }
 
     [Fact]
+    public async Task Start_WithoutListenUrls_AdmitsOnlyLocalClients()
+    {
+        Guest guest = await _application.StartAsync(Etcdctl.Release("1.0"));
+
+        string[] listeners = await guest.RunAsync(["sh", "-c", "ss -Hltn | awk '{ print $4 }' | sort"]);
+
+        Assert.Equal(["127.0.0.1:2379", "127.0.0.1:2380"], listeners);
+    }
+
+    [Fact]
     public async Task Start_AfterTheScriptHasRestoredASnapshot_ServesIt()
     {
         await StartAfterAsync("etcdctl snapshot restore backup --data-dir $VM_STATE/data");

@@ -27,7 +27,7 @@ public sealed class EtcdWithoutRecipeTests : IAsyncLifetime
     public async Task Check_OfTheSource_NamesEachObstacleUntilItsRemedy()
     {
         const string Alarm = """{"action":"ACTIVATE","alarm":"NOSPACE","memberID":1}""";
-        await _application.StartAsync(Etcdctl.Release("2.0"));
+        await _application.StartAsync(Etcdctl.Release("2.0").Opened());
         Guest source = _application.Active;
 
         Assert.Matches("PeerPortOpened", await _application.RefusalAsync("2.0"));
@@ -44,7 +44,9 @@ public sealed class EtcdWithoutRecipeTests : IAsyncLifetime
     [Fact]
     public async Task Switch_ToAReleaseThatStatesItsPeerPort_MovesTheDataOneWayOnly()
     {
-        await _application.StartAsync(Etcdctl.Release("2.0").WithVariable("ETCD_LISTEN_PEER_URLS", "http://0.0.0.0:2380"));
+        await _application.StartAsync(
+            Etcdctl.Release("2.0").Opened().WithVariable("ETCD_LISTEN_PEER_URLS", "http://0.0.0.0:2380")
+        );
         Assert.Matches("-Accept NoRollback", await _application.RefusalAsync("2.0"));
         _application.Settings["ACCEPT_FINDINGS"] = "NoRollback,UnrecordedSettings";
 

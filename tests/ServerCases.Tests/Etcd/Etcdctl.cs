@@ -12,6 +12,9 @@ public static class Etcdctl
     public static Release Release(string version, string programs = Debian, string members = "10.99.0.1") =>
         Harness.Release.Of("etcd", version).WithVariable("ETCD_BIN", programs).WithVariable("ETCD_MEMBERS", members);
 
+    /// <summary>The release, with a client port that other hosts can reach.</summary>
+    public static Release Opened(this Release release) => release.WithVariable("ETCD_LISTEN_CLIENT_URLS", "http://0.0.0.0:2379");
+
     /// <summary>Runs Debian's etcdctl in a guest, and returns its lines without the client's log.</summary>
     public static async Task<string[]> EtcdctlAsync(this Guest guest, params string[] arguments) =>
         [.. (await guest.TryEtcdctlAsync(arguments)).Require("etcdctl").Lines.Where(line => !IsLog(line))];

@@ -82,6 +82,7 @@ public static class MysqlClient
             .WithLines("my.cnf", ["[mysqld]", "skip_name_resolve", .. options])
             .WithVariable("MYSQL_BIN", programs)
             .WithVariable("MYSQL_ROOT_PASSWORD", Password)
+            .WithVariable("MYSQL_ROOT_HOST", "%")
             .WithVariable("MYSQL_PWD", Password)
             // With TLS, each hook would load all of the system's certificate authorities, and use none.
             .WithVariable("SSL_CERT_FILE", "/dev/null")

@@ -16,6 +16,17 @@ public sealed class MysqlStartTests
     }
 
     [Fact]
+    public async Task Start_NewServer_AdmitsRootOnlyFromTheNode()
+    {
+        await using var application = new Application();
+        Guest guest = await application.StartAsync(MysqlClient.Mariadb("1.0").WithVariable("MYSQL_ROOT_HOST", ""));
+        string[] client = ["mariadb", "--no-defaults", "-uroot", "-NBe", "SELECT CURRENT_USER"];
+
+        Assert.Equal(["root@127.0.0.1"], await guest.RunAsync([.. client, "--host=127.0.0.1"]));
+        Assert.NotEqual(0, (await guest.TryRunAsync([.. client, $"--host={guest.Node.Address}"])).ExitCode);
+    }
+
+    [Fact]
     public async Task Start_OldMariadb_IsRefused()
     {
         await using var application = new Application();

@@ -32,7 +32,7 @@ public sealed class CompatibilityStory : PostgresqlStory
             Application.Settings["ACCEPT_FINDINGS"] = "VersionNotFenced,LoopbackTrustsHost";
             await Application.StartWithQuickLoginAsync(
                 WithRules(Earlier("1.0", Programs.Older)),
-                WithRules(Psql.Release("2.0", Programs.NewerOrDebian))
+                WithRules(Psql.Release("2.0", Programs.NewerOrDebian).Opened())
             );
             await Active.SqlAsync("CREATE TABLE versions (name text)");
             Record("check", await Application.CheckAsync("2.0"));

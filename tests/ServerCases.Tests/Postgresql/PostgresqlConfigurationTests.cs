@@ -66,7 +66,7 @@ public sealed class ConfigurationStory : PostgresqlStory
     protected override async Task PlayAsync()
     {
         Release configured = Configure(Psql.Release("1.0", Programs.Older));
-        await Application.StartWithQuickLoginAsync(configured, Psql.Release("2.0", Programs.NewerOrDebian));
+        await Application.StartWithQuickLoginAsync(configured, Psql.Release("2.0", Programs.NewerOrDebian).Opened());
         await WriteOutsideTheStateAsync();
 
         Output plain = await Application.CheckAsync("2.0");
@@ -100,6 +100,7 @@ public sealed class ConfigurationStory : PostgresqlStory
         );
         return PostgresqlStartTests
             .WithOwnStart(release, "install -m 600 server.key server.crt /tmp && exec recipe/start.sh")
+            .Opened()
             .WithLines("server.key", key.ExportPkcs8PrivateKeyPem())
             .WithLines("server.crt", certificate.ExportCertificatePem())
             .WithLines("pg_hba.conf", "hostssl all all all scram-sha-256")

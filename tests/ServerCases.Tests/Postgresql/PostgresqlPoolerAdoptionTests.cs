@@ -57,7 +57,7 @@ public sealed class PostgresqlPoolerAdoptionTests(PostgresqlPoolerAdoptionTests.
 
         public async ValueTask InitializeAsync()
         {
-            await _application.StartAsync(WithoutRecipe(), Psql.Release("2.0", Servers.DebianPostgresql));
+            await _application.StartAsync(WithoutRecipe(), Psql.Release("2.0", Servers.DebianPostgresql).Opened());
             Refusal = (await _application.CheckAsync("2.0")).LastLine;
             await Older.SqlAsync(Psql.Include("PostgresqlPooler/adopted.sql"));
             await _application.RestartAsync("1.0");

@@ -29,7 +29,7 @@ public sealed class PostgresqlPoolerPasswordTests(PostgresqlPoolerPasswordTests.
         public async ValueTask InitializeAsync()
         {
             await using Application application = new();
-            Guest guest = await application.StartAsync(Psql.Release("1.0", Servers.DebianPostgresql));
+            Guest guest = await application.StartAsync(Psql.Release("1.0", Servers.DebianPostgresql).Opened());
             await guest.SqlAsync("""CREATE ROLE intern LOGIN PASSWORD 'secret'; CREATE ROLE "a ""b" LOGIN PASSWORD 'secret'""");
             var pooler = new PostgresqlPooler(guest);
             await pooler.StartAsync();

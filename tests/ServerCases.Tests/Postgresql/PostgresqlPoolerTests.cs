@@ -154,6 +154,7 @@ public sealed class PostgresqlPoolerTests : IAsyncLifetime
 
     private static Release ReleaseOf(string version) =>
         Psql.Release(version, Servers.DebianPostgresql)
+            .Opened()
             .WithLines(
                 "postgresql.conf",
                 "ssl = on",

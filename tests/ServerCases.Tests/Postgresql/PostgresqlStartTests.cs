@@ -5,7 +5,7 @@ public sealed class PostgresqlStartTests
 {
     private static Release Plain => Psql.Release("1.0", Programs.Older);
 
-    /// <summary>A release with its own start command has no read-only root and no loopback clients.</summary>
+    /// <summary>A release with its own start script has no read-only root and no loopback clients.</summary>
     public static Release WithOwnStart(Release release, string command) =>
         release with
         {
@@ -47,11 +47,32 @@ public sealed class PostgresqlStartTests
         );
 
     [Fact]
+    public async Task Start_WithoutListenAddresses_AdmitsOnlyLocalClients()
+    {
+        await using var application = new Application();
+        Guest server = await application.StartAsync(Plain);
+
+        Assert.Contains("Connection refused", (await server.TrySqlAtAsync(server.Node.Address, "SELECT 1")).Text);
+        Assert.Equal(["1"], (await server.TrySqlAtAsync("127.0.0.1", "SELECT 1")).Lines);
+    }
+
+    [Fact]
+    public async Task Switch_ThatWouldCloseTheServerUnasked_IsRefused()
+    {
+        await using var application = new Application();
+        await application.StartAsync(Plain.Opened(), Plain with { Version = "2.0" });
+
+        CommandException error = await Assert.ThrowsAsync<CommandException>(() => application.SwitchAsync("2.0"));
+
+        Assert.Contains("Add listen_addresses = '*' to its postgresql.conf.", error.Output.Text);
+    }
+
+    [Fact]
     public async Task Start_WithoutRulesOrLogFolder_RequiresThePassword()
     {
         await using var application = new Application();
         Guest server = await application.StartAsync(
-            Plain.WithLines("postgresql.conf", "logging_collector = on", "log_directory = '/var/log/postgresql'")
+            Plain.Opened().WithLines("postgresql.conf", "logging_collector = on", "log_directory = '/var/log/postgresql'")
         );
 
         Output wrong = await server.TrySqlAtAsync(server.Node.Address, "SELECT 1", password: "wrong");

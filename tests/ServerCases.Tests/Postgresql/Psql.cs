@@ -20,6 +20,9 @@ public static class Psql
             .WithVariable("POSTGRES_BIN", programs)
             .WithVariable("POSTGRES_PASSWORD", Password);
 
+    /// <summary>The release, with a server that other hosts can reach.</summary>
+    public static Release Opened(this Release release) => release.WithVariable("POSTGRES_NODE_CONFIG", "listen_addresses = '*'");
+
     /// <summary>A line of a script that runs a file of this folder.</summary>
     public static string Include(string name) => $"\n\\include {Folder}/{name}\n";
 

@@ -37,7 +37,7 @@ public sealed class RedisConfigTests : IAsyncDisposable
     public async Task Start_BoundToLocalhostWithoutLoopbackClients_KeepsProtectedMode()
     {
         Guest guest = _application.Add(
-            ReleaseOf(Debian, "bind 127.0.0.1 -::1").WithoutPassword() with
+            ReleaseOf(Debian, "bind 127.0.0.1 -::1").WithPassword("") with
             {
                 LoopbackClients = false,
             }
@@ -49,15 +49,20 @@ public sealed class RedisConfigTests : IAsyncDisposable
         Assert.Equal(["protected-mode", "yes"], await guest.SendAsync("CONFIG GET protected-mode"));
     }
 
-    [Fact]
-    public async Task Start_DebiansBindWithPassword_ServesOtherHosts()
+    [Theory]
+    [InlineData("", "", false)]
+    [InlineData("bind *", "", false)]
+    [InlineData("bind 127.0.0.1 -::1\nprotected-mode yes", "secret", false)]
+    [InlineData("", "secret", true)]
+    [InlineData("protected-mode no", "", true)]
+    public async Task Start_WithThisConfiguration_AdmitsTheClientsOfAPlainServer(string lines, string password, bool isOpen)
     {
-        Release release = ReleaseOf(Debian, "bind 127.0.0.1 -::1", "protected-mode yes", "requirepass secret").WithoutPassword();
-
-        Guest guest = await _application.StartAsync(release);
+        Guest guest = await _application.StartAsync(ReleaseOf(Debian, lines).WithPassword(password));
 
         using NetworkNamespace client = _application.NetworkOf("1.0").AddHost("client", IPAddress.Parse("10.99.0.99"));
-        Assert.Equal("PONG\n", client.Run("redis-cli", "-h", guest.Node.Address, "--no-auth-warning", "-a", "secret", "PING"));
+        string login = password == "" ? "" : $"--no-auth-warning -a {password}";
+        Assert.Equal(isOpen, client.Run("sh", "-c", $"redis-cli -h {guest.Node.Address} {login} PING 2>&1 || :") == "PONG\n");
+        Assert.Equal(["PONG"], await guest.SendAsync("PING"));
     }
 
     [Fact]

@@ -27,7 +27,12 @@ public static class RedisReleases
 
     public static Release WithPassword(this Release release, string password) => release.WithVariable("REDIS_PASSWORD", password);
 
-    public static Release WithoutPassword(this Release release) => release.WithPassword("");
+    /// <summary>Other hosts can still connect, unless the configuration says otherwise.</summary>
+    public static Release WithoutPassword(this Release release) =>
+        release.WithPassword("") with
+        {
+            Files = release.Files.SetItem("redis.conf", "protected-mode no\n" + release.Files["redis.conf"]),
+        };
 
     /// <summary>Empty if it has none.</summary>
     public static string PasswordOf(Release release) => release.Environment.GetValueOrDefault("REDIS_PASSWORD", "");

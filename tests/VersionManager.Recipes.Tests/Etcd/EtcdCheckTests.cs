@@ -145,6 +145,13 @@ public sealed class EtcdCheckTests
     [InlineData("listen-peer-urls|stated|http://127.0.0.1:1", "", "ListenerOpenedByRollback", false)]
     [InlineData("listen-peer-urls|stated|http://127.0.0.1:1", "listen-peer-urls|stated|http://0.0.0.0:1", "")]
     [InlineData("listen-peer-urls|stated|http://127.0.0.1:1,http://192.0.2.1:1", "", "")]
+    [InlineData(
+        "listen-client-urls|default|http://localhost:1",
+        "listen-client-urls|default|http://127.0.0.1:1",
+        "ListenerClosed"
+    )]
+    [InlineData("listen-client-urls|stated|http://0.0.0.0:1", "listen-client-urls|default|http://127.0.0.1:1", "ListenerClosed")]
+    [InlineData("listen-client-urls|stated|http://localhost:1", "listen-client-urls|default|http://127.0.0.1:1", "")]
     [InlineData("quota-backend-bytes|observed|2147483648", "quota-backend-bytes|default|0", "")]
     [InlineData("auth-token|observed|jwt", "auth-token|stated|jwt,ttl=1m", "")]
     [InlineData("cors|observed|a list", "cors|stated|http://a", "")]

@@ -78,6 +78,13 @@ public sealed class EtcdStartTests : IDisposable
         Assert.Equal(cause, StartChecks.DecideOptions(Options.OfStart(hook, Help, []), []).Ids());
     }
 
+    [Theory]
+    [InlineData("VM_LOOPBACK_CLIENTS", "1", "")]
+    [InlineData("ETCD_LISTEN_CLIENT_URLS", "http://0.0.0.0:2379", "")]
+    [InlineData("ETCD_MEMBERS", "192.0.2.1", "NoClientReaches")]
+    public void DecideClients_LocalByDefault_NeedsLoopbackClients(string name, string value, string cause) =>
+        Assert.Equal(cause, StartChecks.DecideClients(Options.OfStart(Hook.With(name, value), Help, [])).Ids());
+
     [Fact]
     public void DecideOptions_LocalClientPort_IsAcceptedOnlyAsAVariable()
     {

@@ -109,6 +109,11 @@ public sealed class PostgresqlExportTests
 
         Assert.Contains($"\ninclude 'release/a'\r\nb = '{Copy}/\u00e9 {Copy}/c'\ndata_directory = '{Moved}/data'\n", text);
         Assert.Contains($"include_if_exists '{Moved}/data/postgresql.conf'\nmax_active_replication_origins = 32\n", text);
+        ExportFacts published = New with { Version = Later with { HostSockets = null } };
+        Assert.StartsWith(
+            "listen_addresses = 'a'\n",
+            FilesOf(published, "recipe/listen.conf", "# why\nlisten_addresses = 'a'").Settings()
+        );
         Assert.StartsWith(
             "listen_addresses = '*'\na = 1\n\n#",
             FilesOf(Dropped with { Scope = "shop" }, "recipe/defaults.conf", "# why\na = 1").Settings()

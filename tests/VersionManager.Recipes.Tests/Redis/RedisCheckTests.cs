@@ -197,14 +197,14 @@ public sealed class RedisCheckTests
     [Fact]
     public void Upgrade_NamesWhatLimitsARollback()
     {
-        var same = new UpgradeCheck(null, null, false, false, true, new(null, null, false, true, true));
+        var same = new UpgradeCheck(null, null, false, false, true);
         Expect(
             facts => facts.Check("A", "B", []),
             ("", same with { OtherOwner = "redis" }),
             ("FewerServers", same with { Unmatched = 1 }),
             ("SocketOwnerChanges", same with { OtherOwner = "redis", HasSocket = true }),
             ("OwnerChanges", same with { OtherOwner = "redis", IsOtherClosed = true }),
-            ("StockBind NeverLocked", same with { MayLock = false, Bind = new("127.0.0.1 -::1", "yes", false, true, true) })
+            ("NeverLocked", same with { MayLock = false })
         );
         Expect(
             rules => same.Check("A", "B", (Pair with { Users = [new("a", "", rules, false, true, false)] }).CheckWayBack()),

@@ -73,7 +73,9 @@ public sealed class RedisStartTests : IDisposable
             facts => facts.Check(),
             ("", local),
             ("", local with { Stated = null }),
-            ("StockBind", local with { ProtectedMode = "yes" }),
+            ("", local with { ProtectedMode = "yes" }),
+            ("StockBind", local with { Stated = null, HasPassword = false }),
+            ("UnsupportedBind", local with { Stated = "10.0.0.5", HasPassword = false }),
             ("", local with { ProtectedMode = "yes", IsExact = true }),
             ("", local with { HasLoopbackClients = false, HasPassword = false }),
             ("UnsupportedBind", local with { HasLoopbackClients = false, HasPassword = false, ProtectedMode = "no" }),
@@ -86,9 +88,23 @@ public sealed class RedisStartTests : IDisposable
             ("BindChanges", (local with { IsExact = true }).Compare("A", "*", "B", "127.0.0.1", true)),
             ("BindOpens", (local with { Stated = null }).Compare("A", "127.0.0.1", "B", "*", true)),
             ("BindChanges", (local with { Stated = "*" }).Compare("A", "127.0.0.1", "B", "*", true)),
-            ("BindChanges", local.Compare("A", "127.0.0.1", "B", "*", false))
+            ("BindCloses", (local with { Stated = "*", IsExact = true }).Compare("A", "*", "B", "127.0.0.1", true)),
+            ("BindOpensByRollback", local.Compare("A", "127.0.0.1", "B", "*", false))
         );
     }
+
+    [Theory]
+    [InlineData(null, null, false, "bind 127.0.0.1 -::1")]
+    [InlineData("0.0.0.0", "yes", false, "bind 127.0.0.1")]
+    [InlineData("127.0.0.1 -::1", "yes", true, "bind 127.0.0.1 -::1")]
+    [InlineData("127.0.0.1", "no", false, "bind 127.0.0.1")]
+    [InlineData(null, null, true, "bind * -::*")]
+    [InlineData("0.0.0.0", "no", false, "bind *")]
+    public void Bind_AdmitsTheClientsOfAPlainServer(string? stated, string? protectedMode, bool hasPassword, string expected) =>
+        Assert.Equal(
+            expected,
+            new Bind(stated, protectedMode, false, hasPassword, HasLoopbackClients: true).Directives().First()
+        );
 
     [Theory]
     [InlineData("no", "", FileShare.None, "AofIgnored")]

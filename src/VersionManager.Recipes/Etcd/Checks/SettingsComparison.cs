@@ -21,13 +21,23 @@ internal static partial class SettingsComparison
         "Version {source} listens only at {urls}, but version {target} admits other hosts.",
         "State {variable}."
     );
-    public static readonly Rule ListenerOpenedByRollback = Rule.Warning(Harm.None, ListenerOpened.Text);
+    public static readonly Rule ListenerOpenedByRollback = Rule.Warning(Harm.Access, ListenerOpened.Text);
+    public static readonly Rule ListenerClosed = Rule.Warning(
+        Harm.Access,
+        "Other hosts reach version {source}, but version {target} admits only local clients.",
+        "Start it with ETCD_LISTEN_CLIENT_URLS={url}."
+    );
 
     public static IEnumerable<Finding> Decide(ReleaseFacts releases, Settings source, Settings target)
     {
         (string from, string to) = (releases.Source.Version, releases.Target.Version);
-        string[] listeners = ["listen-client-urls", "listen-peer-urls"];
-        foreach (string flag in listeners.Where(flag => IsLocal(source, flag) && target.OriginOf(flag) != Settings.Stated))
+        const string Clients = "listen-client-urls";
+        if (releases.IsForward && !IsLocal(source, Clients) && IsLocalByDefault(target, Clients))
+            yield return ListenerClosed.Of(from, to, target[Clients]!.Replace(Options.Loopback, "0.0.0.0"));
+        // The recipe that keeps clients local does the same with a single member's peer port.
+        bool OpensUnasked(string flag) =>
+            IsLocal(source, flag) && target.OriginOf(flag) != Settings.Stated && !IsLocalByDefault(target, Clients);
+        foreach (string flag in new[] { Clients, "listen-peer-urls" }.Where(OpensUnasked))
         {
             yield return releases.IsForward
                 ? ListenerOpened.Of(from, source[flag], to, Settings.VariableOf(flag))
@@ -61,9 +71,13 @@ internal static partial class SettingsComparison
         && !(DataProtection().IsMatch(name) || TlsRule().IsMatch(name))
         && name.Split('-')[0] is not ("auth" or "auto" or "bcrypt" or "cors" or "enable" or "host" or "unsafe");
 
+    private static bool IsLocalByDefault(Settings side, string flag) =>
+        side.OriginOf(flag) == Settings.Default && side[flag]!.Contains(Options.Loopback, StringComparison.Ordinal);
+
     private static bool IsLocal(Settings side, string flag) =>
         side.OriginOf(flag) == Settings.Stated
-        && side[flag]!.Split(',').All(url => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.IsLoopback);
+            ? side[flag]!.Split(',').All(url => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.IsLoopback)
+            : IsLocalByDefault(side, flag);
 
     private static string? Normal(Settings side, string name) =>
         (name, side[name]) switch

@@ -26,6 +26,12 @@ internal sealed class Options(Hook hook, Settings settings)
 
     public bool IsShadow => hook["VM_SHADOW"] is not null;
 
+    /// <summary>Whether the node's programs and the other version reach the guest's 127.0.0.1.</summary>
+    public bool HasLoopbackClients => hook["VM_LOOPBACK_CLIENTS"] is not null;
+
+    /// <summary>Whether the client port is open to other hosts.</summary>
+    public bool AdmitsOtherHosts => this["listen-client-urls"] is { } urls && urls != ClientUrl(Loopback);
+
     public int ClientPort => Variable.ClientPort.Number(hook);
 
     public int PeerPort => Variable.PeerPort.Number(hook);
@@ -67,7 +73,11 @@ internal sealed class Options(Hook hook, Settings settings)
         // The help omits the first, and the recipe changes the second.
         defaults.Set("unsafe-no-fsync", Settings.Default, "false");
         defaults.Set("heartbeat-interval", Settings.Default, Variable.Heartbeat.Default!);
-        return new(hook, AddVariables(hook, defaults, [.. defaults.Names]).AddFlags(arguments));
+        var options = new Options(hook, AddVariables(hook, defaults, [.. defaults.Names]).AddFlags(arguments));
+        // Earlier recipes recorded the help's "localhost" although they listened everywhere. The address tells them apart.
+        if (options.HasLoopbackClients && options["listen-client-urls"] is null)
+            options.Settings.Set("listen-client-urls", Settings.Default, options.ClientUrl(Loopback));
+        return options;
     }
 
     public static Settings? RecordedIn(string state) =>

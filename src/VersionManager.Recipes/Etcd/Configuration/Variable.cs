@@ -29,8 +29,12 @@ internal static class Variable
     public static readonly Option ClientUrls = new(
         "ETCD_LISTEN_CLIENT_URLS",
         null,
-        "`http(s)://0.0.0.0:PORT` (the default), or `127.0.0.1` for local clients only"
+        "`http(s)://0.0.0.0:PORT` admits other hosts; by default `127.0.0.1`"
     );
-    public static readonly Option PeerUrls = new("ETCD_LISTEN_PEER_URLS", null, "likewise, for peers");
+    public static readonly Option PeerUrls = new(
+        "ETCD_LISTEN_PEER_URLS",
+        null,
+        "likewise, for peers; open by default if there are several members"
+    );
     public static readonly Option Heartbeat = new("ETCD_HEARTBEAT_INTERVAL", "50", "milliseconds; etcd's own default is 100");
 }

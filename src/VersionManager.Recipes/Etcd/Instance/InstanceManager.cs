@@ -28,7 +28,7 @@ internal sealed class InstanceManager : IDisposable
         Programs.CheckVersion(_version = Programs.ReadVersion(programs.Etcd)).Require();
         _ = programs.Etcdctl;
         _options = Options.OfStart(hook, Programs.ReadHelp(programs.Etcd), arguments);
-        StartChecks.DecideOptions(_options, arguments).Require();
+        StartChecks.DecideOptions(_options, arguments).Concat(StartChecks.DecideClients(_options)).Require();
         _state = new(_options.State);
         _etcd = new(_options, _state, arguments, Wake);
     }

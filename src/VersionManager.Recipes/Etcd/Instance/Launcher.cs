@@ -48,8 +48,7 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
     public static Membership FindMembers(Options options)
     {
         Hook hook = options.Hook;
-        string file = $"{hook["VM_PATH"]}/hosts";
-        if (Membership.Split(Variable.Members.Text(hook) ?? (File.Exists(file) ? RawText.ReadFile(file) : "")) is [_, ..] hosts)
+        if (StatedMembers(hook) is [_, ..] hosts)
             return new(options, hosts);
         // A shadow does not reach the older version yet. It gets the members with the copy.
         if (options.IsShadow)
@@ -71,11 +70,16 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
         if (_process is not null)
             return;
         StartChecks.RequireDataInState(_hook, state);
-        string Listener(string flag, Func<string, string> url) =>
-            $"--{flag}={(address is null ? options[flag] ?? url("0.0.0.0") : url(address))}";
+        string Listener(string flag, Func<string, string> url, string unstated) =>
+            $"--{flag}={(address is null ? options[flag] ?? url(unstated) : url(address))}";
+        string[] identity = IdentityFlags();
+        // As in plain etcd, both ports are local by default. But the operator has named the other members.
+        bool hasPeers = Membership.Split(state.Read("members")).Length > 1 || StatedMembers(_hook).Length > 1;
+        string peerAddress = hasPeers || options.IsShadow || !options.HasLoopbackClients ? "0.0.0.0" : Options.Loopback;
         Tool etcd = new Programs(_hook)
-            .Etcd.With([.. IdentityFlags(), "--data-dir", state.Data, "--initial-cluster-token", _hook.Require("VM_APPLICATION")])
-            .With(Listener("listen-client-urls", options.ClientUrl), Listener("listen-peer-urls", options.PeerUrl))
+            .Etcd.With([.. identity, "--data-dir", state.Data, "--initial-cluster-token", _hook.Require("VM_APPLICATION")])
+            .With(Listener("listen-client-urls", options.ClientUrl, options.IsShadow ? "0.0.0.0" : Options.Loopback))
+            .With(Listener("listen-peer-urls", options.PeerUrl, peerAddress))
             .With("--advertise-client-urls", options["advertise-client-urls"] ?? options.ClientUrl(options.OwnAddress))
             // Members that restart together vote after two heartbeats, at the earliest.
             .With(options["heartbeat-interval"] is null ? [$"--heartbeat-interval={Variable.Heartbeat.Default}"] : [])
@@ -158,6 +162,12 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
         }
     }
 
+    private static string[] StatedMembers(Hook hook)
+    {
+        string file = $"{hook["VM_PATH"]}/hosts";
+        return Membership.Split(Variable.Members.Text(hook) ?? (File.Exists(file) ? RawText.ReadFile(file) : ""));
+    }
+
     // Members that start together would wait for each other's hash until that times out. An export reads the new variable.
     private Tool DeferCorruptionCheck(Tool etcd)
     {
@@ -181,7 +191,10 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
             return ["--name", options["name"] ?? own, .. new Membership(options, [own]).Flags];
         }
         if (Membership.Split(state.Read("join")) is [_, ..] hosts)
+        {
+            state.Write("members", $"{new Membership(options, hosts)}\n");
             return ["--name", own, "--initial-cluster-state=existing", .. new Membership(options, hosts).Flags];
+        }
         Membership members = FindMembers(options);
         string[] flags = ["--name", own, .. members.Flags];
         state.Write("members", $"{members}\n");

@@ -23,6 +23,10 @@ internal static class StartChecks
     public static readonly Rule UnsupportedListener = Rule.Refusal(
         "Remove etcd's option --{flag}: the recipe listens on {all}, or with -LoopbackClients on {local}."
     );
+    public static readonly Rule NoClientReaches = Rule.Refusal(
+        "By default, etcd admits only local clients, but none reaches this guest's loopback.",
+        "Use -LoopbackClients, or admit every host with ETCD_LISTEN_CLIENT_URLS={url}."
+    );
     public static readonly Rule DataOutsideState = Rule.Refusal(
         "{path} leads to {target}, outside the state folders, where writes are lost when the guest stops.",
         "Copy the data instead of linking it."
@@ -74,10 +78,13 @@ internal static class StartChecks
         {
             (string all, string local) = (url("0.0.0.0"), url(Options.Loopback));
             // The other version reaches 127.0.0.1 only in a release with loopbackClients.
-            if ((options[flag] ?? all) != all && (options[flag] != local || options.Hook["VM_LOOPBACK_CLIENTS"] is null))
+            if ((options[flag] ?? all) != all && (options[flag] != local || !options.HasLoopbackClients))
                 yield return UnsupportedListener.Of(flag, all, local);
         }
     }
+
+    public static IEnumerable<Finding> DecideClients(Options options) =>
+        NoClientReaches.When(!options.HasLoopbackClients && options["listen-client-urls"] is null, options.ClientUrl("0.0.0.0"));
 
     /// <summary>The real path and the state folders have no links.</summary>
     public static IEnumerable<Finding> DecidePath(string path, string real, string[] folders) =>

@@ -10,11 +10,12 @@ internal sealed class Server : IDisposable
     private readonly Options _options;
     private readonly string _host;
 
-    public Server(Options options, string host = Options.Loopback)
+    /// <summary>With <paramref name="usesPeerPort"/>, requests go to the peer port, at which etcd serves its API too.</summary>
+    public Server(Options options, string host = Options.Loopback, bool usesPeerPort = false)
     {
         (_options, _host) = (options, host);
         (Clients, Peers) = (new(options, host, isPeer: false), new(options, host, isPeer: true));
-        Session = new(Clients, Variable.RootPassword.Text(options.Hook));
+        Session = new(usesPeerPort ? Peers : Clients, Variable.RootPassword.Text(options.Hook));
     }
 
     public Port Clients { get; }

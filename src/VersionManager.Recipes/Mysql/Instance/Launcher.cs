@@ -233,14 +233,16 @@ internal abstract class Launcher(Options options)
             .With($"--init-file={Script(socket, statements)}", $"--pid-file={PidFile(socket)}", "--skip-log-error");
     }
 
-    private static string RootAccounts(string password)
+    // As in a plain server, root is local. Without loopback clients, the node's programs have the daemon's address.
+    private string RootAccounts(string password)
     {
         string login = $"IDENTIFIED BY {Session.Literal(password).Replace("\n", "\\n")}";
-        return $"""
-            SET NAMES utf8mb4;
-            ALTER USER root@localhost {login};
-            CREATE USER root@'%' {login};
-            GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION;
-            """;
+        string local = options.Hook["VM_LOOPBACK_CLIENTS"] is null ? "169.254.77.1" : "127.0.0.1";
+        string?[] hosts = ["127.0.0.1", local, Options.RootHost.Text(options.Hook)];
+        IEnumerable<string> accounts =
+            from host in hosts.OfType<string>().Distinct().Except(["", "localhost"])
+            let account = $"root@{Session.Literal(host)}"
+            select $"CREATE USER {account} {login};\nGRANT ALL ON *.* TO {account} WITH GRANT OPTION;";
+        return $"SET NAMES utf8mb4;\nALTER USER root@localhost {login};\n{string.Join('\n', accounts)}";
     }
 }

@@ -17,6 +17,11 @@ internal sealed class Options(Hook hook)
         null,
         "secret; sets a new server's `root` password, or logs in for an import"
     );
+    public static readonly Option RootHost = new(
+        "MYSQL_ROOT_HOST",
+        null,
+        "a host pattern, such as `%`, from which a new server's `root` may log in besides the node"
+    );
     public static readonly Option RootUser = new("MYSQL_ROOT_USER", "root", "the account that an import uses");
     public static readonly Option Initialize = new(
         "MYSQL_INITIALIZE",

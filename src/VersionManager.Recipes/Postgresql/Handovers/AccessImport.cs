@@ -21,7 +21,7 @@ internal static partial class AccessImport
         "Add that address to listen_addresses and restart the server, or install the node again with {served} as its -Address."
     );
     public static readonly Rule PortOpensWider = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "The port also opens at {addresses}, because a guest serves every address of its node.",
         "Restrict it in the host's firewall."
     );

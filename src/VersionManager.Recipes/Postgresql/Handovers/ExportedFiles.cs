@@ -20,7 +20,14 @@ internal sealed partial class ExportedFiles(
     string guestPath
 )
 {
-    public static readonly string[] Sources = ["postgresql.conf", "pg_hba.conf", "pg_ident.conf", "recipe/defaults.conf"];
+    public static readonly string[] Sources =
+    [
+        "postgresql.conf",
+        "pg_hba.conf",
+        "pg_ident.conf",
+        "recipe/defaults.conf",
+        $"recipe/{Configuration.ListenFile}",
+    ];
 
     public static ExportedFiles Read(ExportedVersion version, NewServer server)
     {
@@ -62,8 +69,9 @@ internal sealed partial class ExportedFiles(
             .Replace($" {guestPath}/", $" {server.Folder}/release/");
         // In an imported data directory, that file has the role and settings that Patroni last wrote on the host.
         bool isStale = server.Scope is not null && version.Imported is not null;
+        bool isImported = version.HostSockets is not null || server.Scope is not null;
         string before = Lines([
-            "listen_addresses = '*'",
+            Configuration.DefaultAddresses(Source($"recipe/{Configuration.ListenFile}"), isImported),
             isStale ? null : $"include_if_exists '{server.Data}/postgresql.conf'",
             .. Source("recipe/defaults.conf").Split('\n').Where(line => line != "" && char.IsAsciiLetter(line[0])),
             int.Parse(server.Major, CultureInfo.InvariantCulture) >= 18 ? "max_active_replication_origins = 32" : null,

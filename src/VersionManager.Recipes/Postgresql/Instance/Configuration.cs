@@ -19,6 +19,9 @@ internal sealed partial class Configuration(Options options, string[] arguments)
     /// <summary>Beside a later version's data directory, this keeps the host's pg_ctl from starting a second server.</summary>
     public const string LockFile = "managed.conf";
 
+    /// <summary>The recipe's default for listen_addresses. Recipes without this file listened everywhere.</summary>
+    public const string ListenFile = "listen.conf";
+
     private const string LimitsFile = "versionmanager-limits.conf";
 
     private string Release => options.Hook.Require("VM_PATH");
@@ -45,6 +48,10 @@ internal sealed partial class Configuration(Options options, string[] arguments)
         Files.Replace(Path.Join(options.Data, LimitsFile), limits);
         Include(own, LimitsFile);
     }
+
+    /// <summary>The first line. A later version of an imported server has its addresses from the host or from Patroni.</summary>
+    public static string DefaultAddresses(string listenFile, bool isImported) =>
+        isImported || listenFile == "" ? "listen_addresses = '*'" : listenFile.TrimEnd().Split('\n')[^1];
 
     /// <summary>The pg_ident.conf that the server runs with.</summary>
     public static string MapsFile(Options options) =>
@@ -77,7 +84,9 @@ internal sealed partial class Configuration(Options options, string[] arguments)
         var host = HostConfiguration.Of(options);
         // The watcher reports the edits that have no effect.
         host?.Update();
-        var text = new StringBuilder("listen_addresses = '*'\n");
+        bool isImported = options.HostSockets.Length > 0 || new Patroni(options).IsConfigured;
+        var text = new StringBuilder(DefaultAddresses(Files.ReadOrEmpty(Path.Join(Options.Recipe, ListenFile)), isImported));
+        text.Append('\n');
         // In an imported data directory, that file has the role and settings that Patroni last wrote on the host.
         if (!new Patroni(options).IsConfigured || !options.StateFolders.Contains(options.Data))
             text.AppendLine("include_if_exists " + Quote(Path.Join(options.Data, "postgresql.conf")));

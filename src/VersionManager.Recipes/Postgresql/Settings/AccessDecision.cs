@@ -25,11 +25,11 @@ internal static partial class AccessDecision
             + "pg_hba.conf."
     );
     public static readonly Rule LoopbackOpensToHost = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "In version {version}, rules for loopback apply to every user of the host, not only inside the guest: {rules}."
     );
     public static readonly Rule LoopbackTrustsHost = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         LoopbackOpensToHost.Text,
         "With trust they need no password. Remove such rules first."
     );

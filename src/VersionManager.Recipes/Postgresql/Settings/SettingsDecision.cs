@@ -18,6 +18,11 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         "(state it in the postgresql.conf of version {version}, or name it in POSTGRES_ACCEPT_CHANGES)"
     );
     public static readonly Rule HostSocketChanges = Rule.Warning(Harm.None, HostSocketCloses.Text, HostSocketCloses.Remedy);
+    public static readonly Rule AddressesClose = Rule.Warning(
+        Harm.Access,
+        "Other hosts reach version {source}, but version {target} admits only local clients.",
+        "Add listen_addresses = {addresses} to its postgresql.conf."
+    );
     public static readonly Rule TargetLacksCertificate = Rule.Refusal(
         "ALTER SYSTEM turns on ssl, but the target has not loaded a certificate",
         "(configure TLS in its release)"
@@ -72,6 +77,7 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
             .. Harms(changes),
             .. Limits(),
             .. HostSocket(),
+            .. ClosedAddresses(changes),
             .. TargetLacksCertificate.When(lacksCertificate),
             .. RollbackWeakensSettings.When(_request.IsForward && stronger.Count > 0, stronger),
             .. Archive(),
@@ -151,6 +157,12 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
 
     // A rollback may be urgent, so it is not refused.
     private bool MayRefuse(string name) => _request.IsForward && !_request.Accepts(name);
+
+    private IEnumerable<Finding> ClosedAddresses(SettingChange[] changes) =>
+        from change in changes
+        where change is { Name: "listen_addresses", IsStated: false, New: "localhost" } && MayRefuse(change.Name)
+        where (change.Old ?? "").Split(',', StringSplitOptions.TrimEntries).Except(["", "localhost", "127.0.0.1", "::1"]).Any()
+        select AddressesClose.Of(_request.From, _request.To, SettingChange.Quote(change.Old));
 
     // A lower limit fails clients.
     private IEnumerable<Finding> Limits() =>

@@ -18,12 +18,12 @@ internal sealed partial record Bind(
 {
     public static readonly Rule UnsupportedBind = Rule.Refusal(
         "'bind {addresses}' cannot be kept: a guest's port is open at every address of its node, also to other hosts.",
-        "Set REDIS_PASSWORD or restrict the port in the host's firewall, and then replace the line with 'bind *'. "
+        "Restrict the port in the host's firewall, and then replace the line with 'bind *'. "
             + "For local clients only, use 'bind 127.0.0.1' and -LoopbackClients."
     );
     public static readonly Rule BindCloses = Rule.Refusal(
-        "With 'bind {addresses}', other hosts would no longer reach {target}.",
-        "State 'bind *', or set REDIS_BIND to exact if you want that."
+        "Other hosts would no longer reach {target}.",
+        $"{ToOpen} For local clients only, state 'bind 127.0.0.1', and set REDIS_BIND to exact."
     );
     public static readonly Rule BindOpens = Rule.Refusal(
         "Only local clients reach {source}, but other hosts would reach {target}.",
@@ -33,21 +33,21 @@ internal sealed partial record Bind(
         Harm.None,
         "Other hosts can {now} connect, because {target} has 'bind {addresses}'."
     );
+    public static readonly Rule BindOpensByRollback = Rule.Warning(Harm.Access, BindOpens.Text);
     public static readonly Rule StockBind = Rule.Warning(
         Harm.None,
-        "With a password, 'bind 127.0.0.1 -::1' admits other hosts.",
-        "State 'bind *', or 'bind 127.0.0.1' to bar them."
+        "Without a password, protected mode admits only the node's own programs.",
+        ToOpen
     );
+
+    private const string ToOpen = "To admit other hosts, state 'bind *', and set REDIS_PASSWORD or 'protected-mode no'.";
 
     public bool IsLoopback => Loopback().IsMatch(Stated ?? "");
 
-    /// <summary>Earlier recipes opened a server with the distributions' lines and a password, and scripts rely on that.</summary>
-    public bool IsStock => Stated == "127.0.0.1 -::1" && ProtectedMode == "yes" && !IsExact && HasPassword;
+    /// <summary>Protected mode would also bar the other version, so the server listens only on loopback in its place.</summary>
+    public bool IsLocal => HasLoopbackClients && (IsLoopback || IsProtected);
 
-    public bool IsLocal => HasLoopbackClients && IsLoopback && !IsStock;
-
-    // Protected mode admits only the guest's own programs.
-    private bool IsProtected => IsLoopback && ProtectedMode is null or "yes" && !HasPassword;
+    private bool IsProtected => ProtectedMode is null or "yes" && !HasPassword;
 
     public static Bind Of(Options options) =>
         new(
@@ -61,16 +61,19 @@ internal sealed partial record Bind(
     /// <summary>The server takes a bind that CONFIG REWRITE has saved literally.</summary>
     public static bool ListensLocally(Options options) =>
         StateFolder.ReadSettings(options.Own.Carried).TryGetValue("bind", out string? saved)
-            ? (Of(options) with { Stated = saved, IsExact = true }).IsLocal
+            ? Of(options) with { Stated = saved } is { HasLoopbackClients: true, IsLoopback: true }
             : Of(options).IsLocal;
 
     public static bool IsWildcard(string addresses) =>
         addresses.Split(' ').Any(word => word.TrimStart('-') is "" or "*" or "0.0.0.0");
 
-    public IEnumerable<Finding> Check() =>
-        IsStock ? [StockBind.Of()]
-        : IsLocal || IsProtected || IsWildcard(Stated ?? "") ? []
-        : [UnsupportedBind.Of(Stated)];
+    public IEnumerable<Finding> Check()
+    {
+        if (IsWildcard(Stated ?? ""))
+            return StockBind.When(IsLocal);
+        // Without loopback clients, protected mode admits only the guest's own programs.
+        return UnsupportedBind.When(!IsLoopback || !(HasLoopbackClients || IsProtected), Stated);
+    }
 
     /// <summary>The directives that decide who can connect, unless <see cref="Check"/> refuses.</summary>
     public IEnumerable<string> Directives()
@@ -79,18 +82,23 @@ internal sealed partial record Bind(
         if (IsLocal)
             // The other version does not connect from a loopback address.
             return [hasIpv6 ? "bind 127.0.0.1 -::1" : "bind 127.0.0.1", HasPassword ? "" : "protected-mode no"];
-        return [IsExact && !hasIpv6 ? "bind *" : "bind * -::*"];
+        return [hasIpv6 ? "bind * -::*" : "bind *"];
     }
 
     /// <summary>Refuses an upgrade that changes who can connect without asking for it.</summary>
     public IEnumerable<Finding> Compare(string source, string before, string target, string after, bool isUpgrade)
     {
         bool opens = IsWildcard(after);
-        return opens == IsWildcard(before) ? []
-            // Earlier recipes ignored the line.
-            : isUpgrade && !opens && !IsExact ? [BindCloses.Of(after, target)]
-            : isUpgrade && opens && (Stated is null || !IsWildcard(Stated)) ? [BindOpens.Of(source, target)]
-            : [BindChanges.Of(opens ? "now" : "no longer", target, after)];
+        if (opens == IsWildcard(before))
+            return [];
+        if (opens && !isUpgrade)
+            return [BindOpensByRollback.Of(source, target)];
+        if (opens && (Stated is null || !IsWildcard(Stated)))
+            return [BindOpens.Of(source, target)];
+        // Earlier recipes opened a server despite its configuration, so the same lines do not ask for the change.
+        if (!opens && isUpgrade && !(IsExact && IsLoopback))
+            return [BindCloses.Of(target)];
+        return [BindChanges.Of(opens ? "now" : "no longer", target, after)];
     }
 
     [GeneratedRegex(@"^(-?(127\.[0-9.]+|::1|localhost)( |$))+$")]

@@ -56,9 +56,6 @@ internal sealed class Launcher(Options options)
         List<string> lines = ["appendonly yes", "appendfsync always"];
         if (config["save"] is null && config.IsOn("appendonly", true))
             lines.Add("save \"\"");
-        // A server that was meant for localhost must not become public without a password.
-        if (!bind.IsLoopback)
-            lines.Add("protected-mode no");
         lines.AddRange(
             config
                 .Directives.Where(line => !IsForHosts(line.Name) && line.Name is not ("requirepass" or "replicaof" or "slaveof"))

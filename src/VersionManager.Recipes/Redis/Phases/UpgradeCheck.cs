@@ -1,6 +1,5 @@
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Phases;
@@ -11,15 +10,7 @@ namespace VersionManager.Recipes.Redis.Phases;
 /// <param name="IsOtherClosed">Whether this user cannot enter the older version's folder.</param>
 /// <param name="HasSocket">Whether the server has a Unix socket.</param>
 /// <param name="MayLock">Whether the release has the recipe's activate hook.</param>
-/// <param name="Bind">The release's.</param>
-internal sealed record UpgradeCheck(
-    int? Unmatched,
-    string? OtherOwner,
-    bool IsOtherClosed,
-    bool HasSocket,
-    bool MayLock,
-    Bind Bind
-)
+internal sealed record UpgradeCheck(int? Unmatched, string? OtherOwner, bool IsOtherClosed, bool HasSocket, bool MayLock)
 {
     private const string SameUser = "Build the release with -User {user}, as {source} has.";
 
@@ -52,8 +43,7 @@ internal sealed record UpgradeCheck(
             Directory.Exists(folder) && stat.Run().Split('\n') is [string owner, string self, _] && owner != self ? owner : null,
             !Libc.IsExecutable(folder),
             options.Socket is not null,
-            options.MayLock,
-            Bind.Of(options)
+            options.MayLock
         );
     }
 
@@ -66,8 +56,6 @@ internal sealed record UpgradeCheck(
         // Another user can neither use the older version's supervising process, nor give the socket the same owner.
         if (OtherOwner is not null && (HasSocket || IsOtherClosed))
             yield return (HasSocket ? SocketOwnerChanges : OwnerChanges).Of(OtherOwner, source);
-        if (Bind.IsStock)
-            yield return Bind.StockBind.Of();
         if (!MayLock)
             yield return NeverLocked.Of(target);
     }

@@ -14,7 +14,7 @@ internal static class Variables
     public static readonly Option BindMode = new(
         "REDIS_BIND",
         "auto",
-        "`exact` takes [`bind`](#who-can-connect) literally",
+        "`exact` lets a switch close the server to other hosts with [`bind`](#who-can-connect)",
         "auto",
         "exact"
     );

@@ -6,7 +6,7 @@ BeforeAll {
     $curl = "curl --silent --show-error --noproxy '*' --max-time 120 --write-out ' %{http_code} %header{vm-version}\n'"
     $with = @{
         Recipe = 'etcd'; Port = 'tcp/7240', 'tcp/7241'; MigrationStart = 'Manual'
-        Environment = @{ ETCD_CLIENT_PORT = '7240'; ETCD_PEER_PORT = '7241' }
+        Environment = @{ ETCD_CLIENT_PORT = '7240'; ETCD_PEER_PORT = '7241'; ETCD_LISTEN_CLIENT_URLS = 'http://0.0.0.0:7240' }
         Gateway = @{ listen = 'tcp/7242'; upstream = 7240; reads = @('GET', @{ method = 'POST'; path = '/v3/kv/range' }) }
     }
     $files = @{ hosts = $address }

@@ -99,7 +99,7 @@ Describe 'A rollout of <App>' -ForEach @(
         function Install-Store([string] $Version, [hashtable] $With = @{}) {
             $folder = "$releases/$Version"
             if (-not (Test-Path $folder)) {
-                $null = New-Item "$folder/redis.conf" -Value "port $Port`n" -Force
+                $null = New-Item "$folder/redis.conf" -Value "port $Port`nprotected-mode no`n" -Force
                 $null = New-AppRelease $folder $App $Version -Recipe redis -Port "tcp/$Port" -Clustered:$Clustered
             }
             $null = Invoke-AppUpgrade $folder @quick -MaxPause 2m @With

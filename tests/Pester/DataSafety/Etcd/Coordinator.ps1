@@ -16,7 +16,7 @@ Context 'as the coordinator of its hosts' {
 
         function New-Ledger([version] $Version) {
             $folder = New-Item "$TestDrive/ledger-$Version" -ItemType Directory
-            Set-Content "$folder/redis.conf" "port $port"
+            Set-Content "$folder/redis.conf" "port $port", 'protected-mode no'
             New-AppRelease $folder ledger $Version -Recipe redis -Port "tcp/$port" -Clustered -MigrationStart Manual `
                 -SigningKey $demo.SigningKey
         }

@@ -13,6 +13,7 @@ AfterAll {
 
 It 'passes Test-VmCutover' {
     $environment = @{ POSTGRES_BIN = $older; POSTGRES_PORT = '5450'; POSTGRES_HOST_AUTH_METHOD = 'trust' }
+    $environment.POSTGRES_NODE_CONFIG = "listen_addresses = '*'"
     $folders = foreach ($version in '1.0', '2.0') {
         $folder = (New-Item "$TestDrive/conformance-$version" -ItemType Directory).FullName
         (New-AppRelease $folder conformance $version -Recipe postgresql -Port tcp/5450 -Environment $environment).Path

@@ -31,6 +31,7 @@ Describe 'A power cut under a Redis client' {
                 Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy') -ErrorAction Stop
         }
         $null = Start-Daemon
+        $null = New-Item "$TestDrive/1.0/redis.conf" -Force -Value "protected-mode no`n"
         $null = New-AppRelease "$TestDrive/1.0" cache 1.0 -Recipe redis |
             Publish-AppVersion -Node $machine.Name -ErrorAction Stop | Wait-AppUpgrade -ErrorAction Stop
 
