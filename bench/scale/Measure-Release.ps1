@@ -48,7 +48,8 @@ try {
     $first, $second = & (Join-Path $PSScriptRoot '../../scripts/New-Testbed.ps1') -Name $testbed -Nodes 2
     $nodes = $first, $second | Connect-VmNode
     $key = New-VmFleetKey (Join-Path $first.Folder 'fleet.pem')
-    $null = $nodes | Install-VmNode -DaemonPath (Join-Path $Artifacts 'vmproxy/vmproxy') -FleetKey $key.Path -WarningAction SilentlyContinue
+    $daemon = Join-Path $Artifacts 'vmproxy/vmproxy'
+    $null = $nodes | Install-VmNode -DaemonPath $daemon -FleetKey $key.Path -WarningAction SilentlyContinue
     Write-Tree $folder $Files
 
     Measure-Step 'make' $first { New-AppRelease @release -Version 1.0 }

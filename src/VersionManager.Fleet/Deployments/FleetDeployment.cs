@@ -121,7 +121,7 @@ internal sealed class FleetDeployment(
             prepared = await AbandonedRollout.ReplaceAsync(this, locking, work).ConfigureAwait(false);
         if (install is not null && ReferencesOf(prepared.Plan.NodesOf(DeploymentAction.InstallDaemon)) is [_, ..] bare)
         {
-            IEnumerable<NodeState> members = prepared.Observed.Nodes.Where(node => node.Snapshot.Error is null);
+            IEnumerable<NodeState> members = prepared.Observed.Nodes.Where(node => node.Snapshot.Status is not null);
             await install.InstallAsync(bare, [.. ReferencesOf(members).Except(bare)], work).ConfigureAwait(false);
             work.Output.WriteHost($"Installed the daemon on {NodeNames.Of(bare)}.");
             // The new daemons must grant the lock too.

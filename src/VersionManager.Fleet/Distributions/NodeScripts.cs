@@ -21,11 +21,10 @@ internal sealed class NodeScripts(NodeConnection connection, string sudo, string
     {
         (string Name, string Value)[] all = [.. variables, ("suite", suite), ("scratch", scratch)];
         string settings = string.Concat(all.Select(variable => $"{variable.Name}={ShellText.Quote(variable.Value)}\n"));
+        string text = Read("sources.sh") + Read("copy.sh") + Read(script);
         // The braces keep a partial script from running.
         using var input = new MemoryStream(
-            Encoding.UTF8.GetBytes(
-                $"{{\n{settings}set -- {ShellText.Join(arguments)}\n{Read("sources.sh")}{Read("copy.sh")}{Read(script)}}} </dev/null\n"
-            )
+            Encoding.UTF8.GetBytes($"{{\n{settings}set -- {ShellText.Join(arguments)}\n{text}}} </dev/null\n")
         );
         string command = $"PATH=$PATH:/usr/sbin:/sbin; trap 's=$?; cat >/dev/null; exit $s' EXIT; {sudo}sh -e";
         RemoteResult result = await connection.RunAsync(command, input, output, cancellation).ConfigureAwait(false);

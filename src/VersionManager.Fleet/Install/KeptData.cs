@@ -26,8 +26,9 @@ internal static class KeptData
         string found = await script.RunAsRootAsync("looking for kept state", commands, cancellation).ConfigureAwait(false);
         if (found.Split('\n')[0] is [_, ..] unit)
             throw script.Fault(
-                $"the kept state would start a second server beside {unit}, which was unblocked by hand. Either stop the unit and "
-                    + $"create /etc/systemd/system/{unit}.d/vmproxy.blocked, or delete that state with Uninstall-VmNode -RemoveState"
+                $"the kept state would start a second server beside {unit}, which was unblocked by hand. Either stop the "
+                    + $"unit and create /etc/systemd/system/{unit}.d/vmproxy.blocked, or delete that state with "
+                    + "Uninstall-VmNode -RemoveState"
             );
     }
 
