@@ -31,6 +31,8 @@ function New-ShopRelease {
     $release = @{
         Start = $Fault -eq 'crash' ? 'crash.sh' : 'start.sh'; Strategy = 'Single'; State = '/data'
         Gateway = @{ listen = 'tcp/8080'; upstream = 8000 }; SigningKey = $Demo.SigningKey
+        # Each version has its own order log, which shows where the orders went.
+        Environment = @{ ACCEPT_FINDINGS = 'Loss' }
     }
     New-AppRelease $tree shop $version @release
 }

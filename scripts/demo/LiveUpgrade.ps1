@@ -14,6 +14,7 @@ function New-LiveRelease {
         Isolation   = $Demo.Isolation
         HealthHook  = $Program, 'health'
         Gateway     = $Gateway
+        FanOut      = $true
         SigningKey  = $Demo.SigningKey
     }
     if ($Predecessor) {

@@ -15,7 +15,7 @@ function New-WebRelease {
     $tree = (New-Item -ItemType Directory -Path (Join-Path $Demo.Folder "$Version")).FullName
     $parameters = Invoke-WebDriver -Demo $Demo -Step GetRelease -With @{ Version = $Version; Tree = $tree }
     $parameters.Gateway = @{ listen = 'tcp/8080'; upstream = 8000 }
-    if (-not $WithoutStrategy) { $parameters.Strategy = 'Single' }
+    if ($WithoutStrategy) { $parameters.FanOut = $true } else { $parameters.Strategy = 'Single' }
     New-AppRelease $tree $Demo.Application $Version -SigningKey $Demo.SigningKey @parameters
 }
 

@@ -23,7 +23,8 @@ function New-ReleaseDescription {
         Start = 'run.sh', 'start'; HealthHook = 'run.sh', 'health'; StopHook = 'run.sh', 'stop'; State = "/var/lib/$Application"
     }
     if ($Major -gt 1) { $release.MigrateHook = 'run.sh', 'migrate' }
-    if ($Application -eq 'redis') { $release + @{ Port = 'tcp/6379'; Environment = @{ PRIMARY = $Run.Hosts[0].Address } } }
+    $variables = @{ PRIMARY = $Run.Hosts[0].Address; ACCEPT_FINDINGS = 'Loss' }
+    if ($Application -eq 'redis') { $release + @{ Port = 'tcp/6379'; Environment = $variables } }
     else { $release + @{ Gateway = @{ listen = 'tcp/8080'; upstream = 7080 } } }
 }
 
@@ -40,7 +41,11 @@ function Publish-Version {
     $releases = @($Application | ForEach-Object { New-ReleaseDescription -Run $Run -Application $_ -Major $Major })
     $publish = {
         param([hashtable[]] $Releases, [string] $Node)
-        foreach ($release in $Releases) { $null = New-AppRelease @release | Publish-AppVersion -Node (Get-VmNode $Node) }
+        foreach ($release in $Releases) {
+            # In earlier modules, that is the default.
+            $writes = $release['Gateway'] -and (Get-Command New-AppRelease).Parameters['FanOut'] ? @{ FanOut = $true } : @{}
+            $null = New-AppRelease @release @writes | Publish-AppVersion -Node (Get-VmNode $Node)
+        }
     }
     if ($WithEarlierModule) { Invoke-EarlierModule -Run $Run -Script $publish -ArgumentList $releases, $Node }
     else { & $publish $releases $Node }

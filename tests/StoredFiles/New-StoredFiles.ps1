@@ -27,6 +27,7 @@ $target = (New-Item -ItemType Directory "$PSScriptRoot/$Name" -Force).FullName
 $hosts = & "$PSScriptRoot/../../scripts/New-Testbed.ps1" -Name "stored-$Name" -Nodes 2
 $hasCutovers = [bool](Get-Command Switch-AppVersion -ErrorAction Ignore)
 $hasImports = [bool](Get-Command Import-AppVersion -ErrorAction Ignore)
+$fanOut = (Get-Command New-AppRelease).Parameters['FanOut'] ? @{ FanOut = $true } : @{}
 
 function Send-Write([string] $Query, [string[]] $Options = @()) {
     & curl -sS --noproxy '*' -m 30 -X POST @Options "http://$($hosts[0].Address):8080/cgi-bin/write?$Query"
@@ -115,7 +116,7 @@ printf 'HTTP/1.0 %s\r\nContent-Type: text/plain\r\nContent-Length: 6\r\n\r\nstor
         New-AppRelease -Path $folder -Application store -Version $version -Port tcp/7002 -State /var/lib/store `
             -Start /bin/busybox, httpd, '-f', '-p', 0.0.0.0:7002 -Environment @{ MODE = 'test' } -Memory 256M `
             -MigrateHook '/bin/busybox', 'wget', '-qO-', "http://$($hosts[1].Address):7002/cgi-bin/write" `
-            -Gateway @{ listen = 'tcp/8080'; upstream = 7002 } @signing
+            -Gateway @{ listen = 'tcp/8080'; upstream = 7002 } @fanOut @signing
         foreach ($node in $nodes[1, 0]) {
             Publish-AppVersion -Path $folder -Node $node
             Wait-AppUpgrade -Node $node -Application store -Version $version -TimeoutSec 90

@@ -20,6 +20,7 @@ function Get-RedisRelease {
     @{
         Start = "$programs/redis-server", 'redis.conf'; Port = 'tcp/6379'; State = '/var/lib/cache'
         HealthHook = '/usr/bin/redis-cli', 'ping'; MigrateHook = './copy-missing-keys.sh'
+        Environment = @{ ACCEPT_FINDINGS = 'Loss' }
     }
 }
 

@@ -8,6 +8,8 @@ namespace VersionManager.GatewayService.Statistics;
 /// <summary>What the statistics need of a request. It can outlive the request.</summary>
 internal readonly record struct MeteredRequest(string Method, string Path, int Hash, bool IsHealthCheck, bool HasQuery = false)
 {
+    public string? Host { get; private init; }
+
     public static MeteredRequest Of(HttpContext context)
     {
         string path = context.Request.Path.Value ?? "";
@@ -17,7 +19,10 @@ internal readonly record struct MeteredRequest(string Method, string Path, int H
             KnownUrls.HashOf(context),
             HealthChecks.Matches(context.Request, path),
             context.Request.QueryString.HasValue
-        );
+        )
+        {
+            Host = context.Request.Headers.Host,
+        };
     }
 }
 
@@ -33,6 +38,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
     private readonly LinkedList<long> _waiting = [];
     private readonly Dictionary<Counter, ResponseCounters> _routes = [];
     private int _streams;
+    private volatile string? _servedHost;
 
     public KnownUrls Urls { get; } = new();
 
@@ -49,6 +55,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
             Background = background,
             Streams = Volatile.Read(ref _streams),
             Waiting = ReadWaiting(),
+            ServedHost = _servedHost,
             // Read after the errors, so that each of those is found among the routes.
             Routes = usage.Running ? ReadRoutes() : null,
         };
@@ -93,6 +100,17 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
         lock (_gate)
             _waiting.AddLast(start);
         return new Measurement(this, start, request);
+    }
+
+    // The node's own requests need a name that the application accepts. An address often leads to a default site.
+    private void RememberHost(string? host)
+    {
+        if (
+            host != _servedHost
+            && host is [not '[', ..] and { Length: <= 255 }
+            && (_servedHost is null || host.Any(char.IsAsciiLetter))
+        )
+            _servedHost = host;
     }
 
     private UrlKind KindOf(MeteredRequest request) =>
@@ -150,6 +168,8 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
             }
             int status = Grpc.IsServerError(response) ? RouteCount.Broken : (int)response.StatusCode;
             ResponseCounters? responses = Record(status);
+            if (status is >= 200 and < 300 && !request.IsHealthCheck)
+                meter.RememberHost(request.Host);
             if (
                 status is >= 200 and <= 203
                 && request is { IsHealthCheck: false, Method: not ("HEAD" or "OPTIONS" or "CONNECT") }

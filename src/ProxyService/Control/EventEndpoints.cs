@@ -57,6 +57,7 @@ internal sealed class EventEndpoints(EventJournal journal, EventRecorder events)
             (string outcome, EventSeverity severity) = result.Outcome switch
             {
                 GateOutcome.Passed => ("passed", EventSeverity.Information),
+                GateOutcome.Skipped => ("was skipped", EventSeverity.Information),
                 GateOutcome.Failed => ("failed", EventSeverity.Error),
                 _ => ("is inconclusive", EventSeverity.Warning),
             };

@@ -205,6 +205,7 @@ internal static class FeatureServices
             .AddSingleton<DefaultWait>()
             .AddSingleton<CopyStep>()
             .AddSingleton<SyncStep>()
+            .AddSingleton<SpreadCheck>()
             .AddSingleton<GuestSteps>()
             .AddSingleton<RegisterStep>()
             .AddSingleton<MigrateStep>()
@@ -301,6 +302,7 @@ internal static class FeatureServices
             .AddSingleton<AppliedRoutes>()
             .AddSingleton<RolloutReport>()
             .AddSingleton<RolloutSampler>()
+            .AddSingleton<PageWatches>()
             .AddSingleton<RolloutResponder>(provider => provider.GetRequiredService<RolloutExchange>().RespondAsync)
             .TryAddSingleton<IRolloutCoordinator, LocalCoordinator>();
 

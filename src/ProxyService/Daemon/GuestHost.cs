@@ -67,6 +67,12 @@ internal sealed class GuestHost : IGuestHost
         ];
 
     /// <inheritdoc/>
+    public async Task<PageResponse> GetPageAsync(ReleaseKey key, PageRequest request, TimeSpan timeout) =>
+        All.Of(key) is { State: GuestState.Running } guest
+            ? await PageClient.GetAsync(guest.PrivateAddress, request, timeout)
+            : PageResponse.None;
+
+    /// <inheritdoc/>
     public void ForgetPooler(string name) => _guests.ForgetPooler(name);
 
     /// <inheritdoc/>

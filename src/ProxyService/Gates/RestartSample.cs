@@ -12,6 +12,8 @@ internal sealed class RestartSample
     // Fewer requests may be an operator's own, which will not recur.
     private const int SteadyPerMinute = 10;
 
+    private static readonly TimeSpan PageInterval = TimeSpan.FromSeconds(2);
+
     private readonly VersionHealth _before;
     private readonly SampleWindow _window;
     private readonly RolloutRecord _record;
@@ -38,11 +40,19 @@ internal sealed class RestartSample
         _record = new("", "", 0, before.Key.Version, 0, RolloutState.Running, [new(Node, "", MemberStage.Promoted)], policy);
     }
 
+    /// <summary>Has the previous process's responses to the node's own requests; null if it sends none.</summary>
+    public PageWatch? Pages { get; init; }
+
     /// <summary>The outcome so far, and the messages of the gates that decide it. Suspicion counts as failure.</summary>
     public (GateOutcome Outcome, string Message) Judge(VersionHealth after, TimeSpan now, bool isFinal, Redactor secrets)
     {
+        IReadOnlyList<PageSample>? pages = Pages?.Poll(PageInterval);
         var snapshot = new RolloutSnapshot(
-            new RolloutSample("", 0, MemberStage.Promoted, ExpectsRequests: true, null, null),
+            new RolloutSample("", 0, MemberStage.Promoted, ExpectsRequests: true, null, null)
+            {
+                Pages = pages,
+                AwaitsPages = Pages is not null && pages is null,
+            },
             _record.Gates,
             _window,
             new(after, Crashes: 0, HasProbes: false),

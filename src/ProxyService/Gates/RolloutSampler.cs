@@ -20,13 +20,18 @@ internal sealed class RolloutSampler(
     HealthProber prober,
     RequestCollector requests,
     IGuestHost guests,
+    PageWatches watches,
     SettingStore settings
 )
 {
     private const double NegligibleShare = 0.05;
     private const double SmallestShare = 0.01;
 
+    private static readonly TimeSpan PageInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PausedPageInterval = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<string, SampleWindow> _windows = [];
+    private readonly Dictionary<string, (string Rollout, PageWatch Watch)> _pages = [];
 
     /// <exception cref="RefusalException">The application has no rollout.</exception>
     public async Task<RolloutSnapshot> ReadAsync(string application, CancellationToken cancellation)
@@ -47,6 +52,24 @@ internal sealed class RolloutSampler(
         traffic.ReplicatesWrites && candidate?.WriteShare > old?.WriteShare + NegligibleShare
             ? candidate.WriteShare / Math.Max(old!.WriteShare, SmallestShare)
             : 1;
+
+    // Until then, a version may fail because its data or its peers are missing.
+    private bool GetsClients(ReleaseKey key) =>
+        versions.View.TrafficOf(key.Application).Open == key.Version
+        || versions.View.CanaryOf(key.Application)?.Version == key.Version;
+
+    private PageWatch? WatchOf(RolloutRecord record, TrafficRecord traffic, ReleaseKey old)
+    {
+        if (!record.IsOpen || traffic.Rollout is not { IsRejected: false })
+            return null;
+        if (_pages.TryGetValue(record.Application, out var known) && known.Rollout == record.Id)
+            return known.Watch;
+        if (watches.Create(old, old with { Version = record.Version }) is not { } watch)
+            return null;
+        _pages[record.Application] = (record.Id, watch);
+        _ = watch.ReadBaselineAsync();
+        return watch;
+    }
 
     private RolloutSnapshot Read(RolloutRecord record)
     {
@@ -72,6 +95,13 @@ internal sealed class RolloutSampler(
         _windows[record.Application] = window = window.Advance(record.Step, latest, old?.History, expectsRequests);
 
         bool hasSameHook = candidate?.Hook is { } hook && hook.SequenceEqual(old?.Hook ?? []);
+        PageWatch? watch = old is not null && stage >= MemberStage.Standby ? WatchOf(record, traffic, old.Key) : null;
+        IReadOnlyList<PageSample>? pages = null;
+        bool asksPages = watch is not null && hasClients && hold is { IsSuspected: false };
+        if (asksPages && candidate is { IsRunning: true } && GetsClients(candidate.Key))
+            pages = watch!.Poll(record.State == RolloutState.Running ? PageInterval : PausedPageInterval);
+        else
+            watch?.Reset();
         return new(
             new RolloutSample(
                 record.Id,
@@ -83,7 +113,11 @@ internal sealed class RolloutSampler(
                 hold?.Failure,
                 hasSameHook,
                 WriteExcess(traffic, candidate, old)
-            ),
+            )
+            {
+                Pages = pages,
+                AwaitsPages = asksPages && pages is null,
+            },
             record.Gates,
             window,
             candidate is null or { State: HealthState.Stopped }

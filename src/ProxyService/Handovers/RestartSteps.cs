@@ -40,8 +40,9 @@ internal sealed class RestartSteps(
     /// <inheritdoc/>
     public async Task ReplaceAsync(HandoverRecord record, CancellationToken cancellation)
     {
+        PageWatch? pages = await watch.ReadPagesAsync(record);
         await HoldAsync(record, cancellation);
-        _sample = await watch.BeginAsync(record, cancellation);
+        _sample = await watch.BeginAsync(record, pages, cancellation);
         await guest.ReplaceAsync(record, cancellation);
     }
 

@@ -15,18 +15,31 @@ internal sealed class RestartWatch(
     RequestCollector requests,
     SettingStore settings,
     HandoverTable table,
+    PageWatches watches,
     TimeProvider clock
 )
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Asks the running process for its pages, before clients are held; null if no requests will be judged.</summary>
+    public async Task<PageWatch?> ReadPagesAsync(HandoverRecord record)
+    {
+        if (record.Request.Gates is null || health.Find(record.Key) is not { HasGateway: true })
+            return null;
+        PageWatch? pages = watches.Create(record.Key, record.Key);
+        await (pages?.ReadBaselineAsync() ?? Task.CompletedTask);
+        return pages;
+    }
+
     /// <summary>Reads the baseline while clients are held; null if no requests will be judged.</summary>
-    public async Task<RestartSample?> BeginAsync(HandoverRecord record, CancellationToken cancellation)
+    public async Task<RestartSample?> BeginAsync(HandoverRecord record, PageWatch? pages, CancellationToken cancellation)
     {
         if (record.Request.Gates is not { } policy)
             return null;
         await requests.CollectAsync(record.Key.Application, cancellation);
-        return health.Find(record.Key) is { HasGateway: true } before ? new RestartSample(policy, before, health.Now) : null;
+        return health.Find(record.Key) is { HasGateway: true } before
+            ? new RestartSample(policy, before, health.Now) { Pages = pages }
+            : null;
     }
 
     /// <exception cref="RefusalException">The version has failed.</exception>

@@ -62,6 +62,9 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
     /// <summary>Its responses by route; null without a gateway that counts them.</summary>
     public RouteHistory? Routes { get; init; }
 
+    /// <inheritdoc cref="GatewayVersionUsage.ServedHost"/>
+    public string? ServedHost { get; init; }
+
     /// <summary>The share of writes among its requests since the gateway started.</summary>
     public double WriteShare { get; init; }
 
@@ -91,6 +94,7 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
             HasGateway = manifest?.Gateway is { Program: null },
             Run = Run + 1,
             Routes = Routes,
+            ServedHost = ServedHost,
             Started = History.Latest with { At = now },
             Checked = wasFound || manifest?.Hooks.Health is null ? HealthState.Unknown : HealthState.Healthy,
         };
@@ -144,6 +148,7 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
         {
             History = history,
             PollTime = pollTime,
+            ServedHost = usage.ServedHost ?? ServedHost,
             Waiting = usage.Waiting ?? LatencyHistogram.Empty,
             Routes = usage.Routes is { } routes ? (Routes ?? RouteHistory.Empty).Add(routes, now.At) : Routes,
             WriteShare = (double)usage.Writes / Math.Max(1, usage.Reads + usage.Writes),

@@ -105,6 +105,9 @@ internal interface IGuestHost
         CancellationToken cancellation
     );
 
+    /// <summary>Sends a GET request to the guest's private address. No failure throws.</summary>
+    Task<PageResponse> GetPageAsync(ReleaseKey key, PageRequest request, TimeSpan timeout) => Task.FromResult(PageResponse.None);
+
     /// <summary>Ends a named command in the guest, and returns when none of its processes is left. Does nothing where no command
     /// of that name runs, or there is no guest.</summary>
     /// <exception cref="RefusalException">The guest does not answer.</exception>

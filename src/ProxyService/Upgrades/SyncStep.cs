@@ -20,6 +20,7 @@ internal sealed class SyncStep(
     SyncNotice notice,
     PortRegistry ports,
     VersionTable versions,
+    SpreadCheck spread,
     RequireNoHostMember requireNoHostMember
 )
 {
@@ -46,6 +47,7 @@ internal sealed class SyncStep(
         }
         Release release = context.Release ??= store.Require(context.Key);
         admission.Check(release);
+        spread.Require(release);
         VersionView view = versions.View;
         if (
             !view.StateOf(context.Key).ShallRun

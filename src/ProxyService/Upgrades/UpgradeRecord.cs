@@ -22,6 +22,10 @@ internal sealed record UpgradeRecord(
     string? Cancelling = null
 ) : IOperationRecord<UpgradeRecord>
 {
+    /// <summary>Whether a peer's announcement began it, and no operator has asked for it since.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAnnounced { get; init; }
+
     /// <summary>The version that is upgraded to.</summary>
     [JsonIgnore]
     public ReleaseKey Key => new(Info.Application, Info.Version);

@@ -125,7 +125,7 @@ internal sealed class UpgradeRunner(
             UpgradeLog.Announced(log, peer, key.ToString());
             string? source = store.Find(key) is null ? peer : null;
             migrations.Forget(key);
-            Start(UpgradeRecord.New(key, source, 1, isolation: null, Now), TimeSpan.Zero, table.Set);
+            Start(UpgradeRecord.New(key, source, 1, isolation: null, Now) with { IsAnnounced = true }, TimeSpan.Zero, table.Set);
             Forget(key.Application);
         }
     }
@@ -261,6 +261,8 @@ internal sealed class UpgradeRunner(
     private UpgradeInfo Hasten(OperationRun<UpgradeOperation> run, string? source, Isolation? isolation)
     {
         ReleaseKey key = run.Operation.Key;
+        if (table.Find(key) is { IsAnnounced: true })
+            table.Update(key, present => present with { IsAnnounced = false });
         if (run.IsCancelling)
             throw new RefusalException(
                 ProblemCode.UpgradeInProgress,

@@ -9,6 +9,7 @@ using VersionManager.Fleet.Upgrades;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Starts a guest from a release that is already on the nodes.</summary>
+/// <remarks>Refuses a release whose clients would lose data that an older version has in its state folders.</remarks>
 /// <example>
 /// <code>Get-VmNode | New-VmGuest sourcerouter 1.0</code>
 /// <para>Starts a guest of a release that the nodes have, and waits until its application runs.</para>

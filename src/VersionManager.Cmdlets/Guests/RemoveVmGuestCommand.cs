@@ -4,6 +4,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Publishing;
+using VersionManager.Fleet.Stopping;
 
 namespace VersionManager.Cmdlets;
 
@@ -47,6 +48,9 @@ public sealed class RemoveVmGuestCommand : VersionActionCmdlet
         string application = Application;
         Version version = Version;
         if (!RunWorkflow(work => UnsavedFiles.AllowAsync(work, [node], application, (_, other) => other == version)))
+            return;
+        var stop = new StopVersionRequest(DrainSeconds: 0, Obsolete: false, RemoveState: false, Force: false);
+        if (!RunWorkflow(work => new StopCheck(version, stop, work).AllowsRemovalAsync(application, node)))
             return;
         if (!Confirmed(node.Name, $"Stop the guest of {application} {version}", Force))
             return;

@@ -183,7 +183,7 @@ public sealed partial class InvokeAppUpgradeCommand
     [PauseTransformation]
     public TimeSpan? MaxPause { get; set; }
 
-    /// <summary>Allows a cutover release without a reverse hook, whose rollback loses the new version's writes, and a
+    /// <summary>Allows a release with state and no reverse hook, whose rollback loses the new version's writes, and a
     /// version that lacks the active one's files. The same as -Accept Loss.</summary>
     [Parameter]
     public SwitchParameter AcceptDataLoss { get; set; }
@@ -225,6 +225,7 @@ public sealed partial class InvokeAppUpgradeCommand
             Keep = Keep,
             RemoveState = RemoveState,
             AcceptDataLoss = Consent.Accepts(Harm.Loss),
+            Consent = Consent,
             Shadow = ShadowFor(release),
             Times = new RolloutTimes(
                 ObserveSec,

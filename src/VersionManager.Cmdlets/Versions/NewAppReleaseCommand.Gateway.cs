@@ -5,6 +5,11 @@ namespace VersionManager.Cmdlets;
 
 public sealed partial class NewAppReleaseCommand
 {
+    /// <summary>Has the gateway send each write to every running version, in place of a strategy. Use it only if each version
+    /// has its own data: a shared database would get each write twice.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public SwitchParameter FanOut { get; set; }
+
     /// <summary>Public static files, as URL paths and their folders: <c>@{ '/assets' = 'dist/assets' }</c>. The gateway serves
     /// them to the pages of every other version. A folder is relative to the release, or absolute in its image.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]

@@ -41,6 +41,7 @@ public sealed partial class NewAppReleaseCommand
             Cpus = Cpus,
             StopSignal = StopSignal,
             Strategy = Strategy,
+            FanOut = FanOut,
             StartupTimeoutSec = StartupTimeoutSec,
             StopTimeoutSec = StopTimeoutSec,
             MigrationTimeoutSec = MigrationTimeoutSec,

@@ -212,8 +212,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     public SwitchParameter Clustered { get; set; }
 
     /// <summary>How clients move to this version. With Single, each request goes to one version: choose it for a shared
-    /// database. With Cutover, clients are paused while the last writes are copied. By default new connections move, and the
-    /// gateway sends writes to every version.</summary>
+    /// database. With Cutover, clients are paused while the last writes are copied. The default is Single with the HTTP
+    /// gateway. Without one, new connections move while both versions accept clients.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public ReleaseStrategy? Strategy { get; set; }
 

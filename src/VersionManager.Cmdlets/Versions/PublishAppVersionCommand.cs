@@ -11,8 +11,8 @@ using VersionManager.Fleet.Signing;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Sends a release to nodes, which upgrade to its version; other nodes fetch it from them.</summary>
-/// <remarks>Warns, also with -WhatIf, if a release with state will take clients from an older version and lacks a migrate hook or
-/// a gateway, unless it has the cutover strategy. A cutover release is published only if every node's daemon supports it. If it
+/// <remarks>Refuses, also with -WhatIf, a release whose clients would lose data that an older version has in its state folders.
+/// A cutover release is published only if every node's daemon supports it. If it
 /// is clustered, the given nodes become members of the cluster, and must all take part in its cutovers.
 /// The version spreads to the application's peers without gates. For a canary and waves, use Invoke-AppUpgrade.</remarks>
 /// <example>
@@ -128,7 +128,6 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
     {
         foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.GroupBy(asked => asked.Release, asked => asked.Node))
         {
-            RunWorkflow(work => new DataLossWarning(work).CheckAsync(nodes, nodes.Key.Manifest));
             if (!RunWorkflow(work => new StartCheck([.. nodes], work).AllowsAsync(nodes.Key.Manifest)))
                 _asked.RemoveAll(asked => asked.Release == nodes.Key);
         }

@@ -134,7 +134,10 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
 
             Progress.Begin($"Asking what nodes have of {application}", nodes.Length);
             TrafficSurvey? survey = RunWorkflow(work =>
-                new StopCheck(number, Request, work).RunAsync(application, nodes, _signer)
+                new StopCheck(number, Request, work)
+                {
+                    AlsoStopped = [.. _asked.Where(a => a.Application == application).Select(a => a.Version)],
+                }.RunAsync(application, nodes, _signer)
             );
             if (survey is not null && Confirm(nodes, Plan(survey, number)) is { Length: > 0 } confirmed)
             {

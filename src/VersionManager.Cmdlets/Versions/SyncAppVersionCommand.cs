@@ -4,7 +4,6 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Cutovers;
-using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Upgrades;
 
@@ -12,8 +11,8 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Makes nodes fetch a version from their peers and upgrade to it. With -Source, a running upgrade switches to that node
 /// at once and keeps what it has received. An upgrade that Stop-AppUpgrade cancelled starts again.</summary>
-/// <remarks>Warns, also with -WhatIf, if a release with state will take clients from an older version and lacks a migrate hook or
-/// a gateway.</remarks>
+/// <remarks>Refuses, also with -WhatIf, a release whose clients would lose data that an older version has in its state
+/// folders.</remarks>
 /// <example>
 /// <code>Sync-AppVersion sourcerouter 2.0 -Node n2, n3 -Source 10.0.0.1</code>
 /// <para>Makes two nodes fetch 2.0 from a third, without waiting for them to see it in the application's traffic.</para>
@@ -85,7 +84,6 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
         foreach (var nodes in _asked.GroupBy(asked => (asked.Application, asked.Version), asked => asked.Node))
         {
             (string application, Version version) = nodes.Key;
-            RunWorkflow(work => new DataLossWarning(work).CheckAsync(nodes, application, version, source));
             if (!RunWorkflow(work => new StartCheck([.. nodes], work).AllowsAsync(application, version, source)))
                 continue;
             foreach (NodeReference node in nodes)

@@ -5,6 +5,7 @@ using VersionManager.Fleet;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Rollbacks;
 using VersionManager.Fleet.Rollouts;
+using VersionManager.Fleet.Stopping;
 
 namespace VersionManager.Cmdlets;
 
@@ -17,7 +18,7 @@ namespace VersionManager.Cmdlets;
 /// One prompt shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
 /// changed. Nodes that do not respond are reported and delay no other; they roll back when a peer reports the withdrawal.
 /// Gateway requests in flight get up to 300 s to finish. The command does not wait for them.
-/// It holds the rollout lock, and closes the version's open rollout. The plan says which writes are not copied back.
+/// It holds the rollout lock, and closes the version's open rollout. It is refused if acknowledged writes would be lost.
 /// With the cutover strategy, clients are first switched back, and the reverse hook copies their writes. The version is withdrawn
 /// only after every node has switched, so a node that is down blocks the rollback unless -Exclude names it.
 /// </remarks>
@@ -33,7 +34,7 @@ namespace VersionManager.Cmdlets;
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Undo-AppUpgrade shop 2.0 -AcceptDataLoss</code>
-/// <para>Rolls back a cutover release that has no reverse hook. Writes since the cutover remain only in the state folders of
+/// <para>Rolls back a release with state that has no reverse hook. Writes since the upgrade remain only in the state folders of
 /// 2.0.</para>
 /// </example>
 [Cmdlet(VerbsCommon.Undo, "AppUpgrade", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]

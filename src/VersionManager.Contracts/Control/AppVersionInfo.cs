@@ -97,6 +97,10 @@ public record AppVersionInfo(
     /// <summary>Whether its release has a worker or a deactivate hook, so that its jobs stop when it is not active.</summary>
     public bool StopsJobs { get; init; }
 
+    /// <summary>Whether the gateway has acknowledged writes that it could not send to this version.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasMissedWrites { get; init; }
+
     /// <summary>Whether its log is on the node; false from older daemons.</summary>
     public bool HasLog { get; init; }
 

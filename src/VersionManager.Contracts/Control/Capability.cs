@@ -82,6 +82,9 @@ public static class Capability
     /// <summary>Supports <c>once</c> as <c>migration.start</c> in <c>release.json</c>.</summary>
     public const string MigrationOnce = "migration-once";
 
+    /// <summary>Sends its own requests to both versions of a rollout, and accepts skipped gates.</summary>
+    public const string PageGate = "page-gate";
+
     /// <summary>Reports which versions a rollback can restart, and prunes stopped ones.</summary>
     public const string Prune = "prune";
 
@@ -192,6 +195,7 @@ public static class Capability
         Handovers,
         MetricsListener,
         MigrationOnce,
+        PageGate,
         Prune,
         ReleaseClustered,
         ReleaseHostPorts,

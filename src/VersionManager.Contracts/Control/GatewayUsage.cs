@@ -52,4 +52,7 @@ public sealed record GatewayVersionUsage(
 
     /// <summary>Its responses by route since the gateway started; null from older gateways, and once it has stopped.</summary>
     public IReadOnlyList<RouteCount>? Routes { get; init; }
+
+    /// <summary>The <c>Host</c> header of a recent successful request; null if there was none.</summary>
+    public string? ServedHost { get; init; }
 }

@@ -7,6 +7,9 @@ public static class ReleaseTraits
     public static bool OwnsData(this ReleaseManifest release) =>
         release is { State.Count: > 0 } or ({ Strategy: null } and ({ Hooks.Migrate: not null } or { Gateway: not null }));
 
+    /// <summary>Whether it asks its gateway to send each write to every version.</summary>
+    public static bool FansOut(this ReleaseManifest release) => release is { Strategy: null, Gateway: not null };
+
     /// <summary>A guest's path relative to the release's tree; null if it is not inside the tree.</summary>
     public static string? PathInTree(this ReleaseManifest release, string path) =>
         path.StartsWith(release.Path + "/", StringComparison.Ordinal) ? path[(release.Path.Length + 1)..] : null;

@@ -115,7 +115,7 @@ internal static class ErrorGate
             : "with no baseline";
         return new(
             GateRules.Errors,
-            GateOutcome.Passed,
+            now.Trials == 0 ? GateOutcome.Skipped : GateOutcome.Passed,
             now.Trials == 0
                 ? "The new version has completed no requests."
                 : Invariant(

@@ -30,6 +30,9 @@ public sealed record GateResult(
 /// <summary>The outcomes of a gate, from best to worst.</summary>
 public enum GateOutcome
 {
+    /// <summary>The gate had nothing to examine. It does not hold the rollout.</summary>
+    Skipped = -1,
+
     /// <summary>The new version is within the limit.</summary>
     Passed,
 

@@ -15,6 +15,9 @@ public static class GateRules
     /// <summary>The gate that compares the statuses and body sizes of each route.</summary>
     public const string Routes = "Routes";
 
+    /// <summary>The gate that compares the responses to the nodes' own requests.</summary>
+    public const string Pages = "Pages";
+
     /// <summary>The gate that waits for clients' requests.</summary>
     public const string Sample = "Sample";
 
@@ -61,6 +64,11 @@ public static class GateRules
         ];
         if (results.Count == 0)
             results.Add(DescribeHealth([.. placed.Select(node => node.Sample.New!)]));
+        results.AddRange(
+            OnEachNode(sample => IsCurrent(sample) ? PageGate.Evaluate(record.Gates, sample) : null)
+                .OrderByDescending(result => result.Outcome)
+                .Take(1)
+        );
 
         RolloutSample[] current = [.. samples.Values.Where(IsCurrent)];
         var data = new GateComparison(record.Gates, current, isLocal: false) { IsFinal = isFinal };
@@ -111,6 +119,8 @@ public static class GateRules
     {
         if (HealthGate.Evaluate(policy, sample) is { Outcome: GateOutcome.Failed } failed)
             return failed;
+        if (PageGate.Evaluate(policy, sample) is { Outcome: GateOutcome.Failed } page)
+            return page;
         var data = new GateComparison(policy, [sample], isLocal: true);
         IEnumerable<GateResult?> requests = sample.ExpectsRequests
             ? CompareRequests(data).Concat(withRoutes ? RouteGate.Evaluate(data, []) : [])

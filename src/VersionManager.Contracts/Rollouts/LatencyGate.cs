@@ -24,7 +24,7 @@ internal static class LatencyGate
     {
         if (WhyNotCompared(data) is { } why)
         {
-            var skipped = new GateResult(GateRules.Latency, GateOutcome.Passed, $"Latency was not compared: {why}.");
+            var skipped = new GateResult(GateRules.Latency, GateOutcome.Skipped, $"Latency was not compared: {why}.");
             bool awaitsBaseline = data is { IsUnderScrutiny: true, HasBaseline: false, Replaced.Count: > 0 };
             return data.HasSample && !awaitsBaseline ? skipped : skipped with { Outcome = GateOutcome.Inconclusive };
         }

@@ -19,7 +19,7 @@ internal static class ProbeGate
             return new(
                 GateRules.Probes,
                 now.UptimeSeconds >= UptimeWithoutHook || policy.MinimumSample == 0
-                    ? GateOutcome.Passed
+                    ? GateOutcome.Skipped
                     : GateOutcome.Inconclusive,
                 Invariant($"Only crashes were checked, for {now.UptimeSeconds:0} s: ")
                     + "the version has no health hook and no requests through the gateway."
@@ -29,7 +29,7 @@ internal static class ProbeGate
         Observations? old = sample.Old?.Probes;
         var result = new GateResult(
             GateRules.Probes,
-            GateOutcome.Passed,
+            all.Count == 0 ? GateOutcome.Skipped : GateOutcome.Passed,
             $"Without requests through the gateway, only the health hook was checked: {all.Errors} of {all.Count} runs failed.",
             all.ErrorPercent,
             Sample: all.Count

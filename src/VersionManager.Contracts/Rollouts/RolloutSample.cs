@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using VersionManager.Contracts.Health;
 
 namespace VersionManager.Contracts.Rollouts;
@@ -23,7 +24,15 @@ public sealed record RolloutSample(
     string? Failure = null,
     bool HasSameHook = false,
     double WriteExcess = 1
-);
+)
+{
+    /// <summary>The responses to the node's own requests; null if it sends none.</summary>
+    public IReadOnlyList<PageSample>? Pages { get; init; }
+
+    /// <summary>Whether the first of those responses are still to come.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsPages { get; init; }
+}
 
 /// <summary>The measurements of one version on one node.</summary>
 /// <param name="Version">The version.</param>

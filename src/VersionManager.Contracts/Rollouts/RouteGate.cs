@@ -49,7 +49,7 @@ internal static class RouteGate
         int compared = now.Routes.Count(route => data.OldRoutes.Total[route].Any());
         var result = new GateResult(
             GateRules.Routes,
-            GateOutcome.Passed,
+            compared == 0 ? GateOutcome.Skipped : GateOutcome.Passed,
             $"The statuses of {compared} {(compared == 1 ? "route" : "routes")} were compared with the old version's."
                 + (unseen.Length == 0 ? "" : $" Not requested yet: {GateResults.List(unseen)}."),
             Sample: now.Clients

@@ -21,7 +21,8 @@ public static class Suspicion
     /// <summary>Whether many clients get changed responses. A cold start or a shared outage may pass; that will not.</summary>
     public static bool IsUrgent(IEnumerable<GateResult> suspicions) =>
         suspicions.Where(result => result.Status < 500).Sum(result => result.Sample * (result.Value - result.Limit) / 100)
-        >= HarmedRequests;
+            >= HarmedRequests
+        || suspicions.Any(result => result is { Gate: GateRules.Pages, Status: < 500 });
 
     /// <summary>The changes that an approval accepts. They would otherwise pause every later step again.</summary>
     public static GateResult[] Acceptable(IEnumerable<GateResult> results) =>

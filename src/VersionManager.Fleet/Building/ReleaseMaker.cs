@@ -25,11 +25,7 @@ internal sealed class ReleaseMaker(ReleaseRequest request, string folder, Cancel
         if (distribution is not null && (recipe = distribution(folder)) is null)
             return null;
         ReleaseFolder release = recipe is null ? Build(null) : RecipeCopy.Apply(recipe, folder, () => Build(recipe));
-        if (release.Manifest is { Strategy: null, Gateway.Program: null })
-            Warn(
-                "Without a strategy, the gateway sends each write to every version. "
-                    + "If the versions share a database, use -Strategy Single. See docs/guides/strategies.md."
-            );
+
         KnownFleet.Learn(request.Application, request.Version);
         return release;
     }

@@ -32,6 +32,15 @@ internal sealed record ReleaseRequest
     public double? Cpus { get; init; }
     public string? StopSignal { get; init; }
     public ReleaseStrategy? Strategy { get; init; }
+
+    public bool FanOut { get; init; }
+
+    /// <summary>The strategy of a gateway's release that names none. A gateway program routes writes by itself, and only a
+    /// write to several versions needs a compensate hook.</summary>
+    public ReleaseStrategy? DefaultStrategy =>
+        Gateway is null || FanOut || Hooks.Compensate is not null || Gateway.GetValueOrDefault("program") is not null
+            ? null
+            : ReleaseStrategy.Single;
     public int? StartupTimeoutSec { get; init; }
     public int? StopTimeoutSec { get; init; }
     public int? MigrationTimeoutSec { get; init; }
@@ -67,6 +76,8 @@ internal sealed record ReleaseRequest
     /// <summary>The manifest without its files. Each argument overrides the recipe's default.</summary>
     public ReleaseManifest Manifest(ReleaseManifest? defaults)
     {
+        if (FanOut && (Gateway is null || (Strategy ?? defaults?.Strategy) is not null))
+            throw new ReleaseFormatException([new("strategy", "-FanOut needs -Gateway, and excludes -Strategy and -Recipe.")]);
         bool clustered = Clustered ?? defaults?.Clustered ?? false;
         return new ReleaseManifest
         {
@@ -94,7 +105,7 @@ internal sealed record ReleaseRequest
             Cpus = Cpus ?? defaults?.Cpus,
             StopSignal = StopSignal ?? defaults?.StopSignal,
             Clustered = clustered,
-            Strategy = Strategy ?? defaults?.Strategy,
+            Strategy = Strategy ?? defaults?.Strategy ?? DefaultStrategy,
             StartupTimeoutSeconds = StartupTimeoutSec,
             StopTimeoutSeconds = StopTimeoutSec ?? defaults?.StopTimeoutSeconds ?? (Worker is null ? null : WorkerStopSeconds),
             Hooks = HooksOver(defaults?.Hooks),

@@ -27,7 +27,10 @@ internal static class ReleaseDefaults
     {
         bool choosesMigration = request is { MigrationStart: null, Hooks.Migrate: not null };
         bool choosesState = request.SharedState is null && request is { Image: not null } or { State: [_, ..] };
-        if (request.Strategy != ReleaseStrategy.Single || !(choosesMigration || choosesState))
+        if (
+            (request.Strategy ?? (request.Recipe is null ? request.DefaultStrategy : null)) != ReleaseStrategy.Single
+            || !(choosesMigration || choosesState)
+        )
             return request;
         var survey = await work.AskAsync(nodes, (node, timeout) => AskAsync(node, request, timeout)).ConfigureAwait(false);
         ReleaseManifest[] deployed = [.. survey.Responses.Select(response => response.Value.Deployed).OfType<ReleaseManifest>()];

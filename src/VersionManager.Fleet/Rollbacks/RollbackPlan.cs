@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Cutovers;
+using VersionManager.Fleet.Stopping;
 
 namespace VersionManager.Fleet.Rollbacks;
 

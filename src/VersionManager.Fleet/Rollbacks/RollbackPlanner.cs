@@ -1,16 +1,15 @@
 using VersionManager.Contracts.Control;
-using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Publishing;
+using VersionManager.Fleet.Stopping;
 
 namespace VersionManager.Fleet.Rollbacks;
 
 /// <summary>Plans the way back from a version, for <c>Undo-AppUpgrade</c> and for rollouts.</summary>
 internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
 {
-    private const int ManifestSources = 2;
-
     private static readonly TimeSpan LockRenewalTimeout = TimeSpan.FromSeconds(3);
 
     private readonly CutoverPlanner _cutovers = new(options, work);
@@ -138,15 +137,19 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
 
     private async Task<LeftWrites?> FindLeftWritesAsync(TrafficSurvey survey, Version from)
     {
-        IEnumerable<NodeReference> served = survey
-            .Admitted.Where(node => node.Versions.Any(known => known.Version == from && (known.IsDefault || known.HasServed)))
-            .Select(node => node.Node);
-        SurveyResult<byte[]> result = await work.AskAsync(
-                served.Take(ManifestSources),
-                (node, timeout) => node.Client.GetManifestAsync(survey.Application, from, timeout)
-            )
+        NodeTraffic[] served =
+        [
+            .. survey.Admitted.Where(node =>
+                node.Versions.Any(known => known.Version == from && (known.IsDefault || known.HasServed))
+            ),
+        ];
+        (LeftWrites? left, Finding[] findings) = await LeftWrites
+            .FindAsync(served, survey.Application, from, work)
             .ConfigureAwait(false);
-        return result.Responses is [var first, ..] ? LeftWrites.Of(ReleaseManifestReader.Read(first.Value)) : null;
+        // An accepted loss is in the plan, and in a warning after the rollback.
+        if (work.Consent.Judge(findings).Texts(Severity.Refusal) is [var refusal, ..])
+            throw new NodeException(NodeErrorKind.HarmNotAccepted, survey.Application, $"Nothing was changed: {refusal}");
+        return left;
     }
 
     // The lease of a command that has ended is not renewed.

@@ -35,6 +35,9 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
 
     private const int MaximalWarnings = 5;
 
+    /// <summary>The versions that the same command stops.</summary>
+    public IReadOnlyCollection<Version> AlsoStopped { get; init; } = [];
+
     /// <summary>Queries the nodes and writes the warnings. Returns null, after an error, if the version must not be
     /// stopped.</summary>
     public async Task<TrafficSurvey?> RunAsync(string application, IReadOnlyList<NodeReference> nodes, RecordSigner signer)
@@ -51,11 +54,40 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
             .FindAsync(work, survey.Nodes.Select(node => node.Node), application, (_, other) => other == version)
             .ConfigureAwait(false);
         string[] down = request is { Obsolete: true, SkipMigration: false, RemoveState: false } ? NodesWhereDown(serving) : [];
-        if (!work.Allows(application, [.. files, .. NoFinalMigration.When(down.Length > 0, $"{application} {version}", down)]))
+        Finding[] left = await FindLeftWritesAsync(survey).ConfigureAwait(false);
+        if (
+            !work.Allows(
+                application,
+                [.. files, .. left, .. NoFinalMigration.When(down.Length > 0, $"{application} {version}", down)]
+            )
+        )
             return null;
         await WarnAsync(application, serving).ConfigureAwait(false);
         return survey;
     }
+
+    /// <summary>Whether a node may remove the version's guest, after which an older one can get the clients.</summary>
+    public async Task<bool> AllowsRemovalAsync(string application, NodeReference node)
+    {
+        TrafficSurvey survey = await TrafficSurvey.AskAsync(work, [node], application, []).ConfigureAwait(false);
+        return work.Allows(application, await FindLeftWritesAsync(survey).ConfigureAwait(false));
+    }
+
+    private async Task<Finding[]> FindLeftWritesAsync(TrafficSurvey survey) =>
+        (
+            await LeftWrites
+                .FindAsync([.. survey.Nodes.Where(RollsBack)], survey.Application, version, work)
+                .ConfigureAwait(false)
+        ).Findings;
+
+    // With -RemoveState, the operator has already given the data up.
+    private bool RollsBack(NodeTraffic node) =>
+        !request.RemoveState
+        && !node.Traffic.NeedsCutover()
+        && node.Versions.Any(known => known.Version == version && known.IsDefault)
+        && node.Versions.Any(known =>
+            known.Version < version && known.State == AppVersionState.Running && !AlsoStopped.Contains(known.Version)
+        );
 
     private bool Allows(TrafficSurvey survey)
     {

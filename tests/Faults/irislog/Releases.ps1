@@ -28,6 +28,7 @@ function New-FaultRelease {
         HealthHook  = 'irislog', 'health'
         SigningKey  = $Fleet.Demo.SigningKey
         Gateway     = @{ listen = 'tcp/8021'; upstream = 7021; reads = @('GET'); writes = @('POST'); timeoutSeconds = 20 }
+        FanOut      = $true
     }
     if ($Predecessor) {
         $about.Predecessor = $Predecessor

@@ -46,7 +46,8 @@ function Stop-RunVersion {
 
 function Undo-RunUpgrade {
     param($Fleet, $Run)
-    $undo = { param($node, $version) Undo-AppUpgrade -Node $node -Application irislog -Version $version -Force }
+    # A fault can make the old version miss writes. The run checks what clients see.
+    $undo = { param($node, $version) Undo-AppUpgrade -Node $node -Application irislog -Version $version -Force -AcceptDataLoss }
     Invoke-Phase -Fleet $Fleet -Run $Run -Phase undo -What "undoing $($Run.New)" -Command $undo `
         -Arguments $Fleet.Names, $Run.New -Until {
         (Test-FleetState -Fleet $Fleet -Version $Run.New -State Withdrawn) -and

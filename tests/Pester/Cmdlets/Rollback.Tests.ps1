@@ -79,14 +79,19 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
         "$((Get-FakeRequest $first -Changing).line)" | Should -BeLike 'PUT */lock*POST */rollback*DELETE */lock*'
     }
 
-    It 'says in its plan, a warning and its result which writes stay behind' {
+    It 'needs consent to leave writes behind, and names them in its plan, a warning and its result' {
         $null = New-FakeDaemonFile "$((New-Item -ItemType Directory "$TestDrive/store").FullName)/run"
         $null = New-AppRelease "$TestDrive/store" web 2.0 run -State /data -Port tcp/8500
         $versions = @{ version = '1.1'; state = 'Running' }, @{ version = '2.0'; state = 'Running'; hasServed = $true }
         Set-FakeAnswer $first 'GET /v1/versions' (New-FakeList versions $versions)
         Set-FakeAnswer $first 'GET /v1/releases/web/2.0' (Get-Content "$TestDrive/store/release.json" -Raw)
 
-        $result = Invoke-InSession { Undo-AppUpgrade web -Node $args[0] } -ArgumentList $name -Answer Yes
+        $state = '[{"application":"web","kind":"State","hostPath":"/state/0","version":"2.0","hasFiles":true}]'
+        Set-FakeAnswer $first 'GET /v1/folders' $state
+        { Undo-AppUpgrade web -Node $name -Force -ErrorAction Stop } | Should -Throw '*-Accept RollbackLosesWrites*'
+        Get-FakeRequest $first -Changing | Should -BeNullOrEmpty
+
+        $result = Invoke-InSession { Undo-AppUpgrade web -Node $args[0] -AcceptDataLoss } -ArgumentList $name -Answer Yes
 
         $result.Errors | Should -BeNullOrEmpty
         $result.Questions[0], $result.Warnings[0], $result.Output.WritesLeftBehind | Should -BeLike '*not copied back*(/data)*'

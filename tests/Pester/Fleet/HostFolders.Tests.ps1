@@ -81,7 +81,7 @@ Describe 'A version with host folders' -Tag Integration {
     It 'gives a new version the disk, a view of the old data, and the socket' {
         Set-AppFolder kv Disk /var/lib/own/disk -Node $node
         Publish-Kv 2.0
-        $null = Start-Kv 2.0
+        $null = New-VmGuest kv 2.0 -Node $node -Accept StateNotCopied -ErrorAction Stop 3>$null
 
         Wait-Until { Invoke-RedisCommand DBSIZE } -Is { $_ -eq '0' } -Because 'the socket follows the new version'
         Invoke-RedisCommand 'SET greeting again' | Should -Be OK

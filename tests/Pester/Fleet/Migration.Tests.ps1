@@ -31,7 +31,8 @@ cp "$VM_PREDECESSOR_STATE"/0/file-* /data
     It 'runs again, and the new version has every file before it gets clients' {
         Publish-TestVersion (New-TestRelease archive 1.0 $files $with) -Application archive -Version 1.0 -Node $node
         Invoke-InGuest 1.0 'for n in $(seq 10 59); do echo $n >/data/file-$n; done'
-        $null = Publish-AppVersion (New-TestRelease archive 2.0 $files ($with + @{ MigrateHook = 'migrate.sh' })) -Node $node
+        $release = New-TestRelease archive 2.0 $files ($with + @{ MigrateHook = 'migrate.sh' })
+        $null = Publish-AppVersion $release -Node $node -Accept CopyMissesWrites
         $begun = 'ls -d /var/lib/vmproxy/guests/archive/2.0/state/0/begun 2>/dev/null'
         Wait-Until { Invoke-TestNode 0 $begun -AllowFailure } -Because 'the hook has copied some files'
         Get-DefaultVersion | Should -Be '1.0'

@@ -61,7 +61,7 @@ Describe 'Settings on hosts' -Tag Integration {
         $broken = $with.Clone()
         $broken[$Failing] = 'fail.sh'
         $release = New-TestRelease keyring $Version -Files $files -With $broken
-        $null = Publish-AppVersion $release -Node $nodes[0] -WarningAction SilentlyContinue
+        $null = Publish-AppVersion $release -Node $nodes[0] -Accept Loss -WarningAction SilentlyContinue
 
         $null = Wait-Until -Because 'the failure is reported' -Is { "$_".Contains('wrong password ***') } {
             (Get-AppUpgrade keyring $Version -Node $nodes[0]).Reason, (Get-StateMigration keyring -Node $nodes[0]).Reason
@@ -77,7 +77,8 @@ Describe 'Settings on hosts' -Tag Integration {
         # The previous test's release may have spread to this node too.
         (Get-AppSetting keyring ZONE -Node $nodes[1]).PendingIn | Should -Contain '1.0'
 
-        { Invoke-AppUpgrade $release -Node $nodes[1] -Confirm:$false 3>"$TestDrive/said" 6>$null } | Should -Throw '*rolled back*'
+        { Invoke-AppUpgrade $release -Node $nodes[1] -AcceptDataLoss -Confirm:$false 3>"$TestDrive/said" 6>$null } |
+            Should -Throw '*rolled back*'
 
         "$(Get-Content "$TestDrive/said")" | Should -BeLike '*last worked: ZONE*'
         (Get-AppEvent keyring -Node $nodes[1] | Where-Object Kind -EQ Settings).Message | Should -BeLike '*last worked: ZONE*'

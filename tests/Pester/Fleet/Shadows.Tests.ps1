@@ -38,7 +38,7 @@ BeforeAll {
         & chmod 555 "$folder/run.sh" "$folder/migrate.sh"
         $with = @{
             Start = 'run.sh'; Port = 'tcp/7300', 'udp/7300'; State = '/data'; HostPort = 'tcp/5432', 'tcp/2525'
-            MigrateHook = 'migrate.sh'; Gateway = @{ listen = 'tcp/7302'; upstream = 7301 }
+            MigrateHook = 'migrate.sh'; Gateway = @{ listen = 'tcp/7302'; upstream = 7301 }; FanOut = $true
         }
         $null = New-AppRelease -Path $folder -Application shop -Version $Version @with
         $folder

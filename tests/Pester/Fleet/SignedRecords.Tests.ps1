@@ -20,7 +20,7 @@ Describe 'Nodes that require signed records' -Tag Integration {
         }
         $releases = @{}
         foreach ($version in '1.0', '2.0') {
-            $with = @{ Start = 'run.sh'; Port = 'tcp/7341'; State = '/data' }
+            $with = @{ Start = 'run.sh'; Port = 'tcp/7341'; State = '/data'; Environment = @{ ACCEPT_FINDINGS = 'Loss' } }
             $releases[$version] = New-TestRelease -Application ledger -Version $version -Files $files -With $with
             Publish-TestVersion -Path $releases[$version] -Application ledger -Version $version 3>$null
         }

@@ -48,7 +48,7 @@ Describe 'Stopping Redis under a long-lived connection' -Tag Integration {
         }
         $with = @{
             Start = '/usr/bin/redis-server', 'redis.conf'; Port = 'tcp/6379'; State = '/var/lib/cache'
-            MigrateHook = './migrate.sh'
+            MigrateHook = './migrate.sh'; Environment = @{ ACCEPT_FINDINGS = 'CopyMissesWrites' }
         }
         $address = $fleet.Hosts[0].Address
         Publish-TestVersion (New-TestRelease $application 1.0 $files $with) $application 1.0
@@ -73,6 +73,7 @@ Describe 'Stopping Redis under a long-lived connection' -Tag Integration {
     It 'loses no key with the Sentinel sample' {
         $application = 'watched'
         $with = Import-PowerShellDataFile "$root/samples/Programs/sentinel.psd1"
+        $with.Environment = @{ ACCEPT_FINDINGS = 'CopyMissesWrites' }
         $files = @{ hosts = ($fleet.Hosts | ForEach-Object Address) -join "`n" }
         foreach ($file in Get-ChildItem "$root/samples/Programs/sentinel/*.sh") { $files[$file.Name] = Get-Content $file -Raw }
         Publish-TestVersion (New-TestRelease $application 1.0 $files $with) $application 1.0

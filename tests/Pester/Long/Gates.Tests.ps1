@@ -79,7 +79,7 @@ Describe 'A rollout behind HAProxy' -Tag Long {
     }
 
     It 'pauses if only health checks reach the release' {
-        $result = Invoke-Rollout (New-Site 'return 500;') @{ SampleTimeoutSec = 4 }
+        $result = Invoke-Rollout (New-Site 'location = /checkout { return 500; }') @{ SampleTimeoutSec = 4 }
         $result.State | Should -Be Paused
         $result.Message | Should -Match '0 of 50 requests.* Health checks'
     }
@@ -92,7 +92,7 @@ Describe 'A rollout behind HAProxy' -Tag Long {
     }
 
     It 'rolls back and reports <Verdict>' -ForEach @(
-        @{ Broken = @{ Rule = 'return 404;' }; Verdict = 'requests got 404' }
+        @{ Broken = @{ Rule = 'return 404;' }; Verdict = 'got 404' }
         @{ Broken = @{ Rule = 'location = /checkout { return 500; }' }; Verdict = 'GET /checkout' }
         @{ Broken = @{ Command = 'perl -e ''for (1..10) { $x .= 1 x 2e7; sleep 1 } sleep'' &' }; Verdict = 'MB of memory' }
         @{

@@ -17,6 +17,7 @@ BeforeAll {
         Set-Content (Join-Path $folder hosts) $addresses
         foreach ($file in $Files.Keys) { $null = New-Item (Join-Path $folder $file) -Value $Files[$file] -Force }
         $with = Import-PowerShellDataFile (Join-Path $programs "$Name.psd1")
+        if ($with['State']) { $with.Environment = @{ ACCEPT_FINDINGS = 'Loss' } }
         $null = New-AppRelease $folder -Application $Name -Version $Version @with
         Publish-TestVersion $folder -Application $Name -Version $Version
     }

@@ -15,7 +15,7 @@ Describe 'Voting' -Tag Long {
                 "daemon off; pid /tmp/prices.pid; events {} http { access_log off; $paths"
                 "server { listen 8000; default_type application/json; location / { return 200 '$body'; } } }")
             $start = '/usr/sbin/nginx', '-e', 'stderr', '-c', '/app/nginx.conf'
-            $release = New-AppRelease $folder prices $version $start -Gateway @{ listen = 'tcp/8080'; upstream = 8000 }
+            $release = New-AppRelease $folder prices $version $start -FanOut -Gateway @{ listen = 'tcp/8080'; upstream = 8000 }
             Publish-TestVersion $release.Path prices $version -Node $node.Name
         }
 

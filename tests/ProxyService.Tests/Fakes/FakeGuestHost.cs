@@ -47,6 +47,9 @@ internal sealed class FakeGuestHost : IGuestHost
     /// the hook is told to end.</summary>
     public Func<GuestCommand, CancellationToken, Task> During { get; set; } = (_, _) => Task.CompletedTask;
 
+    /// <summary>The response to the node's own request.</summary>
+    public Func<ReleaseKey, PageRequest, PageResponse> Page { get; set; } = (_, _) => PageResponse.None;
+
     /// <summary>The folder of the logs.</summary>
     public string Logs { get; set; } = "";
 
@@ -195,6 +198,9 @@ internal sealed class FakeGuestHost : IGuestHost
         Task.FromResult<IReadOnlySet<ManagedPort>>(
             ports.Where(port => onLoopback ? ListensOnLoopback : Listens(key, port)).ToHashSet()
         );
+
+    public Task<PageResponse> GetPageAsync(ReleaseKey key, PageRequest request, TimeSpan timeout) =>
+        Task.FromResult(Page(key, request));
 
     public Task EndCommandAsync(ReleaseKey key, string name, TimeSpan grace, CancellationToken cancellation) =>
         Commands.EndAsync(key, name);

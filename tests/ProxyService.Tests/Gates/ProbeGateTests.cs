@@ -23,7 +23,7 @@ public sealed class ProbeGateTests
 
     [Theory]
     [InlineData(1, GateOutcome.Inconclusive)]
-    [InlineData(2, GateOutcome.Passed)]
+    [InlineData(2, GateOutcome.Skipped)]
     public void Evaluate_NoHookEither_SaysWhatWasChecked(double uptime, GateOutcome expected)
     {
         GateResult result = Evaluate(Sample(null, uptime), isSame: false);

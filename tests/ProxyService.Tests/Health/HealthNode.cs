@@ -4,6 +4,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Health;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Rollouts;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Traffic;
@@ -51,9 +52,13 @@ internal static class HealthNode
         });
 
     /// <summary>A node that has promoted <see cref="Two"/> in an open rollout.</summary>
-    public static async Task<NodeHarness> InRolloutAsync(GatePolicy policy)
+    public static async Task<NodeHarness> InRolloutAsync(
+        GatePolicy policy,
+        Func<ReleaseKey, PageRequest, PageResponse>? pages = null
+    )
     {
         NodeHarness node = await NodeHarness.StartAsync();
+        node.Guests.Page = pages ?? node.Guests.Page;
         await node.RunAsync(One);
         await node.PublishAsync(Two, start: false);
         var record = new RolloutRecord(

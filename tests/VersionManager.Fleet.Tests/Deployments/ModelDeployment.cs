@@ -16,7 +16,7 @@ internal sealed class ModelDeployment : IDeploymentActions
     public ModelHost[] Hosts { get; } = [.. Enumerable.Range(1, 5).Select(number => new ModelHost(number))];
 
     public DesiredState File { get; set; } =
-        new(Fleets.Web, new() { Keep = 1 }, "deploy.psd1", "") { Hosts = ["n1", "n2"], MayInstall = true };
+        new(Fleets.Web with { Ports = [] }, new() { Keep = 1 }, "deploy.psd1", "") { Hosts = ["n1", "n2"], MayInstall = true };
 
     /// <summary>The nodes of the command; null for the file's.</summary>
     public string[]? Selected { get; set; }

@@ -15,6 +15,7 @@ internal static class Fleets
         Application = "web",
         Version = New,
         Start = ["run"],
+        Ports = ["tcp/7000"],
     };
     public static readonly ReleaseManifest Store = Web with
     {

@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Releases;
-using VersionManager.Fleet.Rollbacks;
+using VersionManager.Fleet.Stopping;
 
 namespace VersionManager.Fleet.Tests.Rollouts;
 

@@ -80,7 +80,11 @@ public sealed class OldVersionsTests
     [Fact]
     public void Problems_OfUnsafeChoices_NameTheCause()
     {
-        ReleaseManifest stateful = Fleets.Web with { State = ["/data"] };
+        ReleaseManifest stateful = Fleets.Web with
+        {
+            State = ["/data"],
+            Environment = new Dictionary<string, string> { ["ACCEPT_FINDINGS"] = "RollbackLosesWrites" },
+        };
         AssertProblem("stale data", Fleet(WithData), stateful, new() { Keep = 1 });
         AssertProblem("stale data", Fleet([History[3] with { IsRestartable = false }]), Fleets.Web, new() { Keep = 1 });
         AssertProblem("only copy", Fleet(WithData), stateful, new() { Keep = 0, RemoveState = true });
@@ -96,7 +100,7 @@ public sealed class OldVersionsTests
         FleetSnapshot fleet = Fleet([.. History, Known(7, AppVersionState.Running) with { StopsJobs = true }]);
 
         Assert.Collection(
-            new FleetChecks(Fleets.Web, fleet, new()).Warnings(),
+            new FleetChecks(Fleets.Web with { Worker = ["jobs"] }, fleet, new()).Warnings(),
             pile => Assert.StartsWith("3 older versions", pile, StringComparison.Ordinal),
             jobs => Assert.StartsWith("1.2, 1.4 will still run", jobs, StringComparison.Ordinal)
         );

@@ -134,8 +134,8 @@ public sealed class PlannerTests
             "runs on n4",
             "has run on n5",
             "only version on n6",
-            "reverse hook",
-            "migrate hook"
+            "migrate hook",
+            "reverse hook"
         );
     }
 

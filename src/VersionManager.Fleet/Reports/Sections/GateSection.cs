@@ -42,6 +42,7 @@ internal sealed class GateSection : IReportSection
         string tone = gate.Outcome switch
         {
             GateOutcome.Passed => "good",
+            GateOutcome.Skipped => "muted",
             GateOutcome.Failed => "bad",
             _ => "warn",
         };

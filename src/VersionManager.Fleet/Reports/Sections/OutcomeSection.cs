@@ -30,7 +30,7 @@ internal sealed class OutcomeSection : IReportSection
             <dl>
             {Fact("Duration", Figures.Duration(history.Period.Length))}
             {Fact("Nodes that gave it clients", $"{exposed} of {history.Record?.Members.Count ?? history.Nodes.Count}")}
-            {Fact("Gates passed", $"{passed} of {gates.Length}")}
+            {Fact("Gates passed", $"{passed} of {gates.Count(gate => gate.Outcome != GateOutcome.Skipped)}")}
             {Fact("Operator", operators)}
             </dl>
             """;

@@ -68,7 +68,7 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
         return snapshot with
         {
             Status = status,
-            LacksRouteGates = !view.Capabilities.Has(Capability.RouteGates),
+            LacksPageGate = !view.Capabilities.Has(Capability.PageGate),
             SupportsPruning = view.Capabilities.Has(Capability.Prune),
             Active = IsFailedFirstDeployment(snapshot, status) ? null : status.Active,
             Peers = [.. peers.Except([view.Address])],

@@ -35,6 +35,7 @@ internal sealed class StartCheck(IReadOnlyList<NodeReference> nodes, FleetWork w
     private async Task<bool> AllowsAsync(string application, Version version, ReleaseManifest? release)
     {
         List<Finding> findings = [.. await FindReplacedFilesAsync(application, version).ConfigureAwait(false)];
+        findings.AddRange(await new StateCheck(application, version, release, work).FindAsync(nodes).ConfigureAwait(false));
         if (release is not null)
             findings.AddRange(await new FolderSurvey(release, null, work).FindAsync(nodes, _others).ConfigureAwait(false));
         if (release?.MigratesOnce() == true && !await IsMigratedAsync(release).ConfigureAwait(false))

@@ -112,14 +112,17 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         AddFindings(await FindUnsavedFilesAsync(fleet, nodes).ConfigureAwait(false));
         var checks = new FleetChecks(release.Manifest, fleet, options);
         var shadows = new ShadowChecks(release.Manifest, fleet, options);
+        AddFindings(
+            await new StateCheck(release.Manifest.Application, release.Manifest.Version, release.Manifest, work)
+                .FindAsync(nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name))
+                .ConfigureAwait(false)
+        );
         Require([.. checks.Problems(), .. shadows.Problems(), .. new OptionChecks(release.Manifest, fleet, options).Problems()]);
         await FleetSplit.CheckAsync(nodes, release.Manifest.Clustered, work).ConfigureAwait(false);
         var migrations = new MigrationSurvey(release, work);
         fleet = await migrations.ExtendAsync(fleet, Hosts).ConfigureAwait(false);
         Require(migrations.Problems);
-        await new DataLossWarning(work)
-            .CheckAsync(nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name), release.Manifest)
-            .ConfigureAwait(false);
+
         IEnumerable<string> pending = fleet
             .Pending(release.Manifest.Version)
             .Intersect(fleet.Reachable)

@@ -1,18 +1,38 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
+using VersionManager.Fleet.Stopping;
 
 namespace VersionManager.Fleet.Rollouts;
 
 /// <summary>Finds what in the state of a fleet prevents a rollout, or deserves a warning.</summary>
 internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, RolloutOptions options)
 {
+    private static readonly Rule GatesNeedNewerDaemon = Rule.Warning(
+        Harm.WrongResult,
+        "The daemons of {nodes} send no requests of their own, so a release that fails them all would pass on an idle site.",
+        "Upgrade them with Install-VmNode."
+    );
+
+    private static readonly Rule OldVersionTakesJobs = Rule.Warning(
+        Harm.WrongResult,
+        "{versions} will still run after the rollout, and may take jobs.",
+        "Stop old versions with -Keep, and declare workers with New-AppRelease -Worker."
+    );
+
     private readonly RolloutPlanner _planner = new(release, fleet, options);
     private readonly Version _version = release.Version;
 
     public IEnumerable<string> Problems() =>
-        [.. Membership(), .. Versions(), .. _planner.Old.Problems(), .. _planner.Pending.Length > 0 ? Safety() : Service()];
+        [
+            .. Membership(),
+            .. Versions(),
+            .. _planner.Old.Problems(),
+            .. _planner.Pending.Length > 0 ? Safety() : Service(),
+            .. Judged(Severity.Refusal),
+        ];
 
     public IEnumerable<string> Warnings()
     {
@@ -28,18 +48,33 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
         }
         foreach (string warning in _planner.Old.Warnings())
             yield return warning;
-        if (!_planner.IsFirstDeployment && Where(node => node.LacksRouteGates) is { } outdated)
-            yield return $"The daemons of {outdated} are too old for the gates of routes and memory, and for -AcceptStatus. "
-                + "Upgrade them with Install-VmNode.";
+        foreach (string warning in Judged(Severity.Warning))
+            yield return warning;
         if (fleet.OutsidePeers.Any())
             yield return $"The peers {NodeNames.Of(fleet.OutsidePeers)} are outside the rollout. {_version} cannot reach them "
                 + "while it is open, and they follow without gates on completion.";
         if (Where(node => node.Active == _version) is { } ahead)
             yield return $"{_version} is already active on {ahead}. A rollback withdraws it there too.";
-        if (_planner.LacksReverseHook)
-            yield return $"The release has no reverse hook, so a rollback loses the writes that {_version} received.";
+
         if (_planner is { IsCutover: false, IsFirstDeployment: false } && release.Migration?.Start == MigrationStart.Manual)
             yield return "The release's migration is manual, so each node waits for Start-StateMigration.";
+    }
+
+    private string[] Judged(Severity severity) => _planner.Consent.Judge(Harms()).Texts(severity);
+
+    private IEnumerable<Finding> Harms()
+    {
+        if (_planner.IsFirstDeployment)
+            yield break;
+        if (_planner.LacksReverseHook)
+            yield return LeftWrites.RollbackLosesWrites.Of($"{release.Application} {_version}", "it has no reverse hook");
+        if (!_planner.IsCutover && LeftWrites.Find(release) is [var loss])
+            yield return loss;
+        bool passesWithoutClients = options.Gates.MinimumSample == 0 || options.Times.AcceptsQuietSite;
+        if (release.Gateway is { Program: null } && passesWithoutClients && Where(node => node.LacksPageGate) is { } outdated)
+            yield return GatesNeedNewerDaemon.Of(outdated);
+        if (release.HasNoClients() && _planner.Old.Working is [_, ..] working)
+            yield return OldVersionTakesJobs.Of(string.Join<Version>(", ", working));
     }
 
     private IEnumerable<string> Membership()
@@ -101,8 +136,7 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
                 + "Add the other nodes with Publish-AppVersion.";
         if (!_planner.IsCutover || _planner.IsFirstDeployment)
             yield break;
-        if (_planner.LacksReverseHook && !options.AcceptDataLoss)
-            yield return "The release has no reverse hook, so a rollback would lose writes. Add one, or use -AcceptDataLoss.";
+
         if (release is { Hooks.Migrate: null, State.Count: > 0 })
             yield return "The release has state but no migrate hook, so a cutover cannot copy the data.";
         if (Where(node => node.Traffic is { IsPaused: true } or { Cutover.State: CutoverState.Running }) is { } busy)

@@ -49,7 +49,7 @@ internal sealed record NodeSnapshot(string Name, string? Address)
     public TrafficInfo? Traffic { get; init; }
     public RolloutStatus? Status { get; init; }
     public IReadOnlyList<string> Peers { get; init; } = [];
-    public bool LacksRouteGates { get; init; }
+    public bool LacksPageGate { get; init; }
     public bool SupportsPruning { get; init; }
 
     /// <summary>Whether its daemon runs shadows. This and the next two are read only for a rollout that needs one.</summary>

@@ -83,7 +83,7 @@ internal sealed class OldVersions(ReleaseManifest release, FleetSnapshot fleet, 
         if (!StopsAll && Where(Runs) is { Length: > MostRunning } running)
             yield return $"{running.Length} older versions will still run and use memory, from {running[0]} to {running[^1]}. "
                 + "Stop and prune them with -Keep.";
-        if ((release.HasNoClients() || release.Worker is not null) && Working is [_, ..] working)
+        if (release.Worker is not null && !release.HasNoClients() && Working is [_, ..] working)
             yield return $"{string.Join<Version>(", ", working)} will still run after the rollout, and may take jobs. "
                 + "Stop old versions with -Keep, and declare workers with New-AppRelease -Worker.";
         if (Kept.Length > 0 && release.Hooks.Follow is not null)

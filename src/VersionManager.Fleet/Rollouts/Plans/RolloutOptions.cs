@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Rollouts;
 
 namespace VersionManager.Fleet.Rollouts;
@@ -18,6 +19,12 @@ internal sealed record RolloutOptions
     public int? Keep { get; init; }
     public bool RemoveState { get; init; }
     public bool AcceptDataLoss { get; init; }
+
+    public Consent Consent
+    {
+        get => field.With(Harm.Loss, AcceptDataLoss);
+        init;
+    } = Consent.None;
     public RolloutTimes Times { get; init; } = new();
     public ShadowPlan? Shadow { get; init; }
 

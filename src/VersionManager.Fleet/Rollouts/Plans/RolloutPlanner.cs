@@ -1,6 +1,9 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollbacks;
+using VersionManager.Fleet.Stopping;
 
 namespace VersionManager.Fleet.Rollouts;
 
@@ -20,6 +23,8 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
     public bool IsFirstDeployment => Pending.All(node => node.Active is null);
 
     public bool LacksReverseHook => IsCutover && !IsFirstDeployment && release.Hooks.Reverse is null;
+
+    public Consent Consent => options.Consent.With(StateRules.AcceptedBy(release).Names);
 
     public int Budget => NodeCount.Parse(options.FailureBudget)?.RoundedDown(fleet.Nodes.Count) ?? 0;
 
@@ -72,9 +77,9 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             // A cutover version holds the data, and must run for its successor to copy that.
             Newcomers = IsCutover ? [] : Names(Pending.Where(node => node is { Error: null, Active: null })),
             SwitchesTogether = SwitchesTogether,
-            RollbackLosesData = LacksReverseHook && options.AcceptDataLoss,
+            RollbackLosesData = LacksReverseHook && Consent.Accepts(LeftWrites.RollbackLosesWrites),
             IsFirstDeployment = IsFirstDeployment,
-            HasSeparateData = !IsCutover && release.OwnsData() && release is not { Strategy: null, Gateway: not null },
+            HasSeparateData = !IsCutover && release.OwnsData() && !release.FansOut(),
             Retired = Old.Retired,
             Pruning = Old.Pruning,
             Shadow = ShadowNodes.Length > 0 ? options.Shadow : null,

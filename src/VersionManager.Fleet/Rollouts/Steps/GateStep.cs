@@ -97,7 +97,7 @@ internal sealed class GateStep(StepContext context)
         string.Join(
             " ",
             results
-                .Where(result => result.Outcome != GateOutcome.Passed)
+                .Where(result => result.Outcome > GateOutcome.Passed)
                 .Select(result => result.Node is null ? result.Message : $"{result.Node}: {result.Message}")
                 .Distinct()
         );

@@ -26,7 +26,11 @@ internal sealed class RollbackStep(RolloutSession session, IRolloutActions actio
                 )
                 .ConfigureAwait(false)
         );
-        return record with { State = RolloutState.RolledBack };
+        bool leavesWrites =
+            plan is { HasSeparateData: true, IsFirstDeployment: false }
+            && record.Members.Any(member => member.Stage >= MemberStage.Canary);
+        string note = $" What clients wrote to {record.Version} is not copied back. Get-AppFolder locates its state folders.";
+        return record with { State = RolloutState.RolledBack, Message = leavesWrites ? record.Message + note : record.Message };
     }
 
     private void RequireSuccess(RolloutRecord record, string?[] failures)

@@ -43,10 +43,10 @@ internal sealed class SiteTraffic(GatePolicy policy, int sampleTimeout, TimeProv
         lack with
         {
             Gate = GateRules.Sample,
-            Outcome = GateOutcome.Passed,
+            Outcome = GateOutcome.Skipped,
             Message =
-                (lack.Sample == 0 ? "No request was compared" : "The site has too little traffic for a full comparison")
-                + $", so the step passes on its health checks. {lack.Message}",
+                (lack.Sample == 0 ? "No client's request was compared" : "The site has too little traffic for a full comparison")
+                + $", so the other gates decide. {lack.Message}",
         };
 
     private long Count(VersionSample? version) =>

@@ -82,7 +82,7 @@ Describe 'A release with state and no strategy' {
         $null = Invoke-AppUpgrade $old @quick
 
         { Invoke-AppUpgrade $new @quick -Keep 1 } | Should -Throw '*stale data*' -ErrorId 'PreflightFailed,*'
-        $null = Invoke-AppUpgrade $new @quick -Keep 0 -RemoveState -WarningAction Ignore
+        $null = Invoke-AppUpgrade $new @quick -Keep 0 -RemoveState -AcceptDataLoss -WarningAction Ignore
 
         Get-Summary store | Should -Be '1.0 Obsolete, 2.0 Running'
         Invoke-VmTestbedCommand $hosts[0] 'cat /var/lib/kept/rows' | Should -Be mine
