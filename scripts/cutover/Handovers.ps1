@@ -15,6 +15,8 @@ function Import-HostService {
     param([pscustomobject] $Demo, [string] $Unit)
     $release = @{ Recipe = $Demo.Recipe; Path = Join-Path $Demo.Folder '1.0'; SigningKey = $Demo.SigningKey }
     $import = $release + @{ Application = $Demo.Application; Version = '1.0'; Unit = $Unit; Node = $Demo.VmNodes }
+    # The demo's Patroni has pg_hba in its own configuration, and nobody edits it.
+    if ($Unit -like 'patroni*') { $import.Accept = 'PatroniRulesIgnored' }
     Invoke-DemoHandover -Demo $Demo -Stage 'import' -Version '1.0' -Command { Import-AppVersion @import -Force }
 }
 

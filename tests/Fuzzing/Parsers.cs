@@ -149,12 +149,16 @@ public static class Parsers
         string text = Encoding.UTF8.GetString(input);
         Check(
             ProxyService
-                .Handovers.UnitDifferences.NamesIn(text)
-                .All(name => text.Replace(" ", "").Replace("\t", "").Contains(name + "=", StringComparison.Ordinal)),
+                .Handovers.UnitVariables.ParseFile(text)
+                .All(each => text.Replace(" ", "").Replace("\t", "").Contains(each.Name + "=", StringComparison.Ordinal)),
             "Only the names of assignments are reported."
         );
         Check(
-            ProxyService.Handovers.UnitDirective.Parse("", text).All(directive => !directive.Value.Contains('\n')),
+            ProxyService.Handovers.UnitVariables.ParseShown(text).All(each => each.Value.Length < text.Length),
+            "Unquoting adds nothing."
+        );
+        Check(
+            Contracts.Units.UnitDirective.Parse("", text).All(directive => !directive.Value.Contains('\n')),
             "A directive fits on one line of a drop-in."
         );
     }

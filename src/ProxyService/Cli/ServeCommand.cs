@@ -16,6 +16,7 @@ using VersionManager.ProxyService.Coordination;
 using VersionManager.ProxyService.Daemon;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Logs;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Routes;
@@ -86,6 +87,7 @@ internal static class ServeCommand
         using EtcdStore? etcd = configuration.Coordinator is { } coordinator
             ? new EtcdStore(coordinator, TimeProvider.System, logs.CreateLogger<EtcdStore>())
             : null;
+        var handovers = new HandoverTable(folder, TimeProvider.System);
         var parts = new DaemonParts
         {
             Data = folder,
@@ -100,7 +102,8 @@ internal static class ServeCommand
             Network = network,
             Kernel = (obstacle is null ? kernel : kernel.WithoutIp6(obstacle)) with { HostListeners = AcceptSupport.Probe() },
             Isolations = guests.Isolations,
-            Guests = new GuestHost(guests, settings, grants),
+            Guests = new GuestHost(guests, settings, grants) { ConfinementOf = handovers.ConfinementOf },
+            Handovers = handovers,
             Grants = grants,
             Settings = settings,
             Tools = tools,

@@ -7,6 +7,7 @@ using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Coordination;
 using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
@@ -55,6 +56,9 @@ internal sealed record DaemonParts
 
     /// <summary>The grants that <see cref="Guests"/> uses; null to load them from <see cref="Data"/>.</summary>
     public GrantStore? Grants { get; init; }
+
+    /// <summary>Likewise, the imports.</summary>
+    public HandoverTable? Handovers { get; init; }
 
     public required ToolRunner Tools { get; init; }
 

@@ -249,7 +249,7 @@ internal static class FeatureServices
 
     private static void AddHandovers(IServiceCollection services, DaemonParts parts) =>
         services
-            .AddSingleton<HandoverTable>()
+            .AddSingleton(_ => parts.Handovers ?? new HandoverTable(parts.Data, parts.Clock))
             .AddSingleton<IImports>(provider => provider.GetRequiredService<HandoverTable>())
             .AddAlias<IImportedServers, HandoverTable>()
             .AddSingleton<SocketHold>()
@@ -273,6 +273,8 @@ internal static class FeatureServices
             .AddSingleton<RestartWatch>()
             .AddSingleton<HandoverGateway>()
             .AddSingleton<FirewallBypass>()
+            .AddWith<AddressFilters>(parts.Network.Address)
+            .AddSingleton<UnitComparison>()
             .AddSingleton<HandoverPlanner>()
             .AddSingleton<HandoverRunner>()
             .AddSingleton<Func<HandoverKind, IHandoverSteps>>(provider =>

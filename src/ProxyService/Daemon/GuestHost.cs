@@ -3,6 +3,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
+using VersionManager.Contracts.Units;
 using VersionManager.Guests;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
@@ -24,6 +25,9 @@ internal sealed class GuestHost : IGuestHost
     private readonly GuestManager _guests;
     private readonly SettingStore _settings;
     private readonly GrantStore? _grants;
+
+    /// <summary>What an application's guests keep of its imported unit.</summary>
+    public Func<string, UnitConfinement?> ConfinementOf { get; init; } = _ => null;
 
     /// <summary>A host of the guests of <paramref name="guests"/>.</summary>
     public GuestHost(GuestManager guests, SettingStore settings, GrantStore? grants = null)
@@ -225,7 +229,7 @@ internal sealed class GuestHost : IGuestHost
             _grants?.RequireIntact();
             if (spec.Shadow is null)
                 Booting?.Invoke(spec.Manifest);
-            return _guests.BootAsync(spec, cancellation);
+            return _guests.BootAsync(spec with { Confinement = ConfinementOf(spec.Manifest.Application) }, cancellation);
         });
 
     private Guest Require(ReleaseKey key) =>

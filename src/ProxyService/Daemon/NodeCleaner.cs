@@ -89,6 +89,7 @@ internal static class NodeCleaner
             }
         );
         await router.RemoveRulesAsync(cancellation);
+        await tools.Nft.CheckAsync(AddressFilters.None, cancellation: cancellation);
         // The daemon's own address goes last: it may be absent.
         await tools.RunAsync("ip", ["addr", "del", WellKnown.DaemonAddress + "/32", "dev", "lo"], cancellation: cancellation);
     }

@@ -13,6 +13,7 @@ internal sealed class Recovery(
     IGuestHost guests,
     VersionTable versions,
     HandoverRunner handovers,
+    AddressFilters filters,
     LostState lost
 ) : IHostedService
 {
@@ -33,6 +34,8 @@ internal sealed class Recovery(
                 versions.Apply(key, new VersionEvent.Found());
         }
         handovers.Recover();
+        // After a reboot, no port may open before its filter.
+        await filters.ApplyAsync(cancellationToken);
     }
 
     /// <inheritdoc/>

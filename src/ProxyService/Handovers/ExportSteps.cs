@@ -17,6 +17,7 @@ internal sealed class ExportSteps(
     HandoverGateway gateway,
     HostService service,
     ExportedUnit unit,
+    UnitComparison comparison,
     StandInUnits standIns,
     HostScript script,
     ExportSocketHold sockets,
@@ -37,8 +38,8 @@ internal sealed class ExportSteps(
     {
         await follow.UnfollowAsync(record.Key, cancellation);
         await standIns.RemoveAsync(record.Key.Application, cancellation);
-        foreach (CarriedDirectives carried in await service.FindCarriedAsync(record.Key, record.Request, cancellation))
-            SystemdUnits.WriteDropIn(carried.Unit, CarriedDirectives.FileName, carried.DropIn);
+        foreach (CarriedDirectives carried in await comparison.FindCarriedAsync(record.Key, record.Request, cancellation))
+            carried.Write();
         sockets.Hide(record);
         await service.BlockAsync(record, cancellation);
         state.Move(record.Key, record.Plan);
@@ -136,7 +137,7 @@ internal sealed class ExportSteps(
         if (record.Plan.WritesUnit != true)
             return;
         ExportedUnit.Delete(record.Key);
-        SystemdUnits.WriteDropIn(record.Plan.Unit!, CarriedDirectives.FileName, text: null);
+        CarriedDirectives.Delete(record.Plan.Unit!);
         await service.UnblockAsync(record, cancellation);
     }
 }

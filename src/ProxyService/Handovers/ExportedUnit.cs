@@ -2,9 +2,11 @@ using System.Net;
 using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Upgrades;
@@ -20,9 +22,16 @@ internal sealed class ExportedUnit(
     FolderGrants folders,
     GrantStore grants,
     SettingStore settings,
+    IGuestHost guests,
     UpgradeOptions options
 )
 {
+    public static readonly Rule PrivatePortsOpen = Rule.Warning(
+        Harm.Access,
+        "On the host, these ports can be reached too, which the guest keeps to itself: {ports}.",
+        "Close them in the program's configuration or in the host's firewall."
+    );
+
     /// <summary>Completes a plan with the unit and the places of the state folders.</summary>
     /// <exception cref="RefusalException">A unit cannot run the release as its guest does, or its files exist.</exception>
     public HostPlan Plan(ReleaseKey key, HostPlan plan)
@@ -39,16 +48,15 @@ internal sealed class ExportedUnit(
         string[] changes =
         [
             $"The node writes and enables {files.Unit}, which sees the release and its folders at their paths in the guest.",
+            "On the host, the program is not isolated.",
             $"The release is copied to {files.Tree}. Its variables, settings and secrets go to {files.Environment}.",
         ];
-        const string Warning = "On the host, the program is not isolated: every port that it listens on can be reached.";
-        return plan with
+        return plan.Warn(CheckPorts(key, release)) with
         {
             Unit = $"{files.Name}.service",
             WritesUnit = true,
             State = state,
             Changes = [.. (plan.Changes ?? []).Union(changes)],
-            Warnings = [.. (plan.Warnings ?? []).Union([Warning])],
         };
 
         string PlaceOf(string present, int index) =>
@@ -95,6 +103,19 @@ internal sealed class ExportedUnit(
         FolderSync.Flush(Path.GetDirectoryName(files.Unit)!);
         File.Delete(files.Environment);
         FolderTree.Delete(files.Tree);
+    }
+
+    private Finding[] CheckPorts(ReleaseKey key, ReleaseManifest release)
+    {
+        string[] others =
+        [
+            .. ListeningPorts
+                .FindAllTcp(guests.All.Of(key)?.Pid ?? 0)
+                .Select(port => $"{port}")
+                .Except(HostService.PortsOf(release))
+                .Order(StringComparer.Ordinal),
+        ];
+        return others is [] ? [] : [PrivatePortsOpen.Of(others)];
     }
 
     private string? FindObstacle(ReleaseManifest release, IReadOnlyList<string?> state, UnitFiles files) =>

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Launch;
 using VersionManager.ProxyService.Cutovers;
@@ -19,6 +20,7 @@ internal sealed class HandoverPlanner(
     HostScript script,
     HostService service,
     SystemdUnits units,
+    UnitComparison comparison,
     ExportedUnit exported,
     ExportedState state,
     SettingStore settings,
@@ -33,6 +35,12 @@ internal sealed class HandoverPlanner(
     FirewallBypass firewall
 )
 {
+    public static readonly Rule GatewayStops = Rule.Warning(
+        Harm.Access,
+        "The gateway stops, so the service gets its clients' X-Forwarded headers unchecked.",
+        "Put a reverse proxy in front of a service that trusts them."
+    );
+
     /// <summary>The plan to show to the operator. The release to import need not be on the node yet.</summary>
     /// <exception cref="RefusalException">The handover could not start.</exception>
     public async Task<HostPlan> PlanAsync(string application, HandoverRequest request, CancellationToken cancellation)
@@ -52,6 +60,7 @@ internal sealed class HandoverPlanner(
                 ? WithService(application, request)
                 : await script.PlanAsync(application, request, cancellation);
         plan = await CheckAsync(application, request, plan with { Version = request.Version ?? plan.Version }, cancellation);
+        RequireConsent(request, plan);
         if (request.Kind == HandoverKind.Import)
             plan = await sockets.DescribeAsync(application, plan, cancellation);
         // The host itself accepts a gateway's clients.
@@ -76,6 +85,7 @@ internal sealed class HandoverPlanner(
             Ports = HostService.PortsOf(release.Manifest),
         };
         plan = await CheckAsync(application, request, plan, cancellation);
+        RequireConsent(request, plan);
         if (request.Kind != HandoverKind.Import)
             return request with { Plan = plan with { Folders = null, Settings = null, Secrets = null } };
         admission.CheckObsolete(release.Key);
@@ -133,6 +143,12 @@ internal sealed class HandoverPlanner(
                 $"{open.Key} is being started or migrated.",
                 "Wait for it with Wait-AppUpgrade, or cancel it with Stop-AppUpgrade."
             );
+    }
+
+    private static void RequireConsent(HandoverRequest request, HostPlan plan)
+    {
+        if (Consent.Of(request.Accept).Judge(plan.Findings).Texts(Severity.Refusal) is [_, ..] refusals)
+            throw Blocked(TerminalText.EscapeLine(string.Join(' ', refusals)));
     }
 
     private static RefusalException Blocked(string title, string? detail = null) =>
@@ -211,8 +227,8 @@ internal sealed class HandoverPlanner(
                 $"The gateway of '{application}' serves HTTPS on port {https.Port}, and would stop.",
                 "Move those clients first, and turn HTTPS off with Set-AppGateway."
             );
-        const string Warning = "The gateway stops, so the service gets its clients' X-Forwarded headers unchecked.";
-        return plan with { Warnings = [.. (plan.Warnings ?? []).Union([Warning])] };
+        // An imported service had no gateway before.
+        return table.OriginOf(application) is null ? plan.Warn([GatewayStops.Of()]) : plan;
     }
 
     private async Task<HostPlan> CheckAsync(
@@ -234,13 +250,13 @@ internal sealed class HandoverPlanner(
             all.Add(await CheckUnitAsync(application, request, name, cancellation));
         if (all is [var first, ..])
             plan = plan with { Unit = first.Id };
+        plan = plan with { Confinement = null };
         if (request.Kind == HandoverKind.Import && all.Count > 0)
-            plan = CompareUnits(application, request, plan, all);
+            plan = await CompareUnitsAsync(application, request, plan, all, cancellation);
         if (request.Kind == HandoverKind.Export)
         {
             var key = new ReleaseKey(application, plan.Version!);
-            foreach (CarriedDirectives carried in await service.FindCarriedAsync(key, request with { Plan = plan }, cancellation))
-                plan = carried.AddTo(plan);
+            plan = await comparison.PlanExportAsync(key, request with { Plan = plan }, cancellation);
             return state.Plan(key, WarnOfGateway(application, firewall.WarnOfAddresses(key, plan)));
         }
         // A switch renames the folder, and the next boot would mount that file system into another version's.
@@ -290,7 +306,13 @@ internal sealed class HandoverPlanner(
         return unit;
     }
 
-    private HostPlan CompareUnits(string application, HandoverRequest request, HostPlan plan, List<UnitStatus> all)
+    private Task<HostPlan> CompareUnitsAsync(
+        string application,
+        HandoverRequest request,
+        HostPlan plan,
+        List<UnitStatus> all,
+        CancellationToken cancellation
+    )
     {
         // In the pause, clients would wait until the timeout for that process to exit.
         if (UnitStatus.FindOtherUser(all, plan.Folders ?? []) is { } other)
@@ -298,8 +320,6 @@ internal sealed class HandoverPlanner(
                 $"{plan.Unit} shares its data folder: {other}.",
                 "Stop that program, or give each server a folder of its own."
             );
-        foreach (UnitStatus unit in all)
-            plan = UnitDifferences.AddTo(plan, unit, request.Script is not null, settings.EnvironmentOf(application).Keys);
-        return plan;
+        return comparison.PlanImportAsync(application, plan, all, request.Script is not null, cancellation);
     }
 }

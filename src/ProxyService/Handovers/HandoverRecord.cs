@@ -49,6 +49,9 @@ internal sealed record HandoverRecord(
                     FurtherUnits: plan.FurtherUnits,
                     SetAside: plan.SetAside
                 )
+                {
+                    Confinement = plan.Confinement,
+                }
                 : null,
         };
 }

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Units;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.State;
@@ -45,6 +46,26 @@ internal sealed class HandoverTable : IImports, IImportedServers
         if (Find(application) is { IsOpen: true, Info.Kind: HandoverKind.Import } import)
             return ImportedServer.Of(import.Plan, import.Listeners);
         return OriginOf(application) is { } origin ? ImportedServer.Of(origin.Plan, origin.Listeners) : null;
+    }
+
+    /// <summary>What an application keeps of its unit, from the start of its import to the end of its export.</summary>
+    public UnitConfinement? ConfinementOf(string application) =>
+        Find(application) is { IsOpen: true, Info.Kind: HandoverKind.Import } import
+            ? import.Plan.Confinement
+            : OriginOf(application)?.Plan.Confinement;
+
+    /// <summary>Records that the operator has changed the address filter of an imported unit.</summary>
+    public void SetAddresses(string application, AddressFilter? filter)
+    {
+        Change(state => state with { Origins = [.. state.Origins.Select(Revise)] }, _file.SaveSoon);
+
+        ImportOrigin Revise(ImportOrigin origin) =>
+            origin is { Plan.Confinement: { } before } && origin.Application == application
+                ? origin with
+                {
+                    Plan = origin.Plan with { Confinement = before with { Addresses = filter } },
+                }
+                : origin;
     }
 
     public HandoverRecord? Find(string application) => All.FirstOrDefault(record => record.Info.Application == application);

@@ -24,6 +24,8 @@ internal sealed class HostScript(
     IGuestHost guests,
     ClientPathChoice paths,
     LoopbackLease loopback,
+    AddressFilters filters,
+    UnitComparison comparison,
     SettingStore settings
 )
 {
@@ -113,6 +115,8 @@ internal sealed class HostScript(
                 where grant is { Kind: FolderKind.Shared, ReadOnly: false }
                 select grant.HostPath
             );
+            foreach ((string name, string value) in comparison.VariablesOf(release.Key))
+                own[$"VM_CARRIED_{name}"] = value;
             own["VM_GUEST_PID"] = $"{guests.All.Of(release.Key)?.Pid}";
         }
         // Later ones override earlier ones.
@@ -124,7 +128,10 @@ internal sealed class HostScript(
             request.Plan?.Variables,
             own.Where(variable => !string.IsNullOrEmpty(variable.Value)).ToDictionary(named => named.Key, named => named.Value!),
         ];
-        return phase is "plan-export" or "prepare-export" ? loopback.RunAsync(application, Run, cancellation) : Run();
+        return release is null ? Run() : filters.AdmitAsync(application, release.Manifest.User, RunExport, cancellation);
+
+        Task<string> RunExport() =>
+            phase is "plan-export" or "prepare-export" ? loopback.RunAsync(application, Run, cancellation) : Run();
 
         Task<string> Run() =>
             shell.RunScriptAsync(

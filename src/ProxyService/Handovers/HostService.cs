@@ -16,7 +16,6 @@ internal sealed class HostService(
     HostShell shell,
     SystemdUnits units,
     ServiceWatch watch,
-    HandoverTable table,
     ReleaseStore store,
     FolderGrants folders,
     TimeProvider clock
@@ -47,31 +46,6 @@ internal sealed class HostService(
         FindHolder(port) is { } holder
             ? new(port, holder.Program, await units.FindOwnerAsync(application, port, holder.Process, cancellation))
             : null;
-
-    /// <summary>Pairs the units that an export creates with the imported ones.</summary>
-    public async Task<List<CarriedDirectives>> FindCarriedAsync(
-        ReleaseKey key,
-        HandoverRequest request,
-        CancellationToken cancellation
-    )
-    {
-        List<CarriedDirectives> pairs = [];
-        if (request is { Script: null, Plan.WritesUnit: not true } || table.OriginOf(key.Application) is not { } origin)
-            return pairs;
-        ReleaseManifest release = store.Require(key).Manifest;
-        foreach (
-            (string from, string to) in origin.Plan.Units().Zip(request.Plan!.Units()).Where(pair => pair.First != pair.Second)
-        )
-            pairs.Add(
-                new(
-                    await units.ReadAsync(key.Application, from, cancellation),
-                    await units.ReadAsync(key.Application, to, cancellation),
-                    release.Memory is null ? null : "Memory",
-                    release.Cpus is null ? null : "CPUQuota"
-                )
-            );
-        return pairs;
-    }
 
     /// <summary>The service's open TCP connections, and those to some of its Unix sockets.</summary>
     public IReadOnlySet<string> Connections(ReleaseKey key, IEnumerable<string> sockets)

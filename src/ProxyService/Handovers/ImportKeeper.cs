@@ -9,11 +9,13 @@ using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Updates imported services' data paths and units: at startup, and after each change of versions, guests or
+/// <summary>Updates imported services' data paths, units and address filters: at startup, and after each change of versions, guests or
 /// handovers.</summary>
 internal sealed class ImportKeeper(
     DataPaths paths,
     StandInUnits units,
+    UnitComparison comparison,
+    AddressFilters filters,
     ServiceCommands commands,
     StoppedServices stopped,
     HandoverTable table,
@@ -51,11 +53,13 @@ internal sealed class ImportKeeper(
         // While a unit is stopped, an operator may be restoring into its data path.
         foreach (ImportOrigin origin in table.Origins.Where(origin => !stopped.Contains(origin.Application)))
             paths.Apply(origin.Application);
+        await filters.ApplyAsync(stoppingToken);
         // Asking systemd would lengthen a pause.
         foreach (ImportOrigin origin in table.Origins.Where(origin => IsIdle(origin.Application)))
         {
             if (!await units.ApplyAsync(origin.Application, origin.Plan, stoppingToken))
                 interval = JobInterval;
+            await FollowFilterAsync(origin, stoppingToken);
         }
         if (table.Origins.Count > 0)
             await Deadline.TryWaitAsync(token => _changes.Reader.ReadAsync(token).AsTask(), interval, Clock, stoppingToken);
@@ -66,6 +70,20 @@ internal sealed class ImportKeeper(
     /// <inheritdoc/>
     protected override void ReportFailure(Exception exception, int inARow) =>
         TrafficLog.Crashed(log, "an imported service", exception);
+
+    private async Task FollowFilterAsync(ImportOrigin origin, CancellationToken cancellation)
+    {
+        try
+        {
+            await comparison.FollowFilterAsync(origin, cancellation);
+        }
+        catch (RefusalException)
+        {
+            // The node warns that systemctl fails, and the stored filter still applies.
+        }
+        if (table.OriginOf(origin.Application)?.Plan.Confinement?.Addresses != origin.Plan.Confinement?.Addresses)
+            Wake();
+    }
 
     private bool IsIdle(string application) =>
         versions.View.TrafficOf(application) is { Pending: null, Handover: null } and not { Last.NeedsCleanup: true };

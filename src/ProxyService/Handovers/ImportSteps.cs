@@ -20,6 +20,7 @@ internal sealed class ImportSteps(
     StandInUnits units,
     HostScript script,
     SocketHold sockets,
+    AddressFilters filters,
     HostListeners listeners,
     HandoverTable table,
     FolderGrants folders,
@@ -46,6 +47,7 @@ internal sealed class ImportSteps(
     {
         // A cancelled upgrade would keep the version from starting after a reboot.
         upgradeTable.Remove([record.Key]);
+        await filters.ApplyAsync(cancellation);
         await service.BlockAsync(record, cancellation);
         await script.RunAsync(record, "prepare", cancellation);
         foreach (FolderGrant grant in record.Granted ?? [])

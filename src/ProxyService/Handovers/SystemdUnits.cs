@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Units;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Handovers;
@@ -39,6 +40,20 @@ internal sealed class SystemdUnits(HostShell shell)
             File.Exists(file) && !file.EndsWith("-vmproxy.conf", StringComparison.Ordinal)
         );
         return status with { Directives = [.. files.SelectMany(file => UnitDirective.Parse(file, File.ReadAllText(file)))] };
+    }
+
+    /// <summary>The address filter of a unit and its slices; null for none.</summary>
+    public async Task<AddressFilter?> ReadFilterAsync(string application, UnitStatus unit, CancellationToken cancellation)
+    {
+        string[] show =
+        [
+            "systemctl",
+            "show",
+            "--property=IPAddressAllow,IPAddressDeny",
+            "--",
+            .. UnitRestrictions.SlicesOf(unit),
+        ];
+        return UnitRestrictions.FilterOf(unit, UnitStatus.Parse(await shell.RunAsync(application, show, cancellation)));
     }
 
     /// <summary>The unit for which a process listens on a port; null for none.</summary>
@@ -141,6 +156,9 @@ internal sealed class SystemdUnits(HostShell shell)
         File.Delete(PermitOf(unit));
     }
 
+    /// <summary>The folder of a unit's drop-ins.</summary>
+    public static string FolderOf(string unit) => $"/etc/systemd/system/{unit}.d";
+
     /// <summary>The file whose presence blocks a unit.</summary>
     public static string MarkerOf(string unit) => Path.Combine(FolderOf(unit), Marker);
 
@@ -154,6 +172,4 @@ internal sealed class SystemdUnits(HostShell shell)
     }
 
     private static string PermitOf(string unit) => $"/run/vmproxy-may-start.{unit}";
-
-    private static string FolderOf(string unit) => $"/etc/systemd/system/{unit}.d";
 }

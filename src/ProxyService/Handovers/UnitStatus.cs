@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Units;
 using VersionManager.Kernel.Processes;
 using VersionManager.ProxyService.Folders;
 
@@ -27,8 +28,12 @@ internal sealed partial record UnitStatus(ILookup<string, string> Properties)
     public IReadOnlyList<UnitDirective> Directives { get; init; } = [];
 
     /// <summary>Its file and drop-ins, in the order in which they apply.</summary>
-    public IEnumerable<string> Files =>
-        [this["FragmentPath"], .. Word().Matches(this["DropInPaths"]).Select(word => word.Value.Trim('"'))];
+    public IEnumerable<string> Files => [this["FragmentPath"], .. Words(this["DropInPaths"])];
+
+    /// <summary>Splits a list that systemctl shows. It quotes a word that has special characters.</summary>
+    public static IEnumerable<string> Words(string shown) =>
+        from Match word in Word().Matches(shown)
+        select word.Groups[1].Success ? Escape().Replace(word.Groups[1].Value, Unescape) : word.Value;
 
     public static UnitStatus Parse(string shown) =>
         new(shown.Split('\n').Select(line => line.Split('=', 2)).ToLookup(pair => pair[0], pair => pair[^1]));
@@ -71,8 +76,19 @@ internal sealed partial record UnitStatus(ILookup<string, string> Properties)
     /// <summary>A property's first value; empty if it has none.</summary>
     public string this[string name] => Properties[name].FirstOrDefault("");
 
-    [GeneratedRegex("\"[^\"]*\"|[^ ]+")]
+    private static string Unescape(Match escape)
+    {
+        string code = escape.Groups[1].Value;
+        if (code.Length == 3)
+            return $"{(char)Convert.ToInt32(code, 8)}";
+        return "abfnrtv".IndexOf(code[0]) is >= 0 and var index ? $"{"\a\b\f\n\r\t\v"[index]}" : code;
+    }
+
+    [GeneratedRegex(@"""((?:\\.|[^""\\])*)""|[^ ]+")]
     private static partial Regex Word();
+
+    [GeneratedRegex(@"\\([0-7]{3}|.)")]
+    private static partial Regex Escape();
 
     [GeneratedRegex(@"^\{ path=(\S*/)?(kill|pg_ctl|pg_ctlcluster) ;")]
     private static partial Regex SignalCommand();

@@ -54,6 +54,26 @@ internal static class ListeningPorts
         }
     }
 
+    /// <summary>All TCP ports on which the network of a process listens; none where it has ended.</summary>
+    public static IEnumerable<ManagedPort> FindAllTcp(int process)
+    {
+        try
+        {
+            string[] lines =
+            [
+                .. from list in ListsInUse(process).Intersect(["tcp", "tcp6"])
+                from line in File.ReadLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/net/{list}"))
+                where line.Contains($":0000 {Listens} ", StringComparison.Ordinal)
+                select line,
+            ];
+            return Parse(lines).Union(Parse(lines, onLoopback: true));
+        }
+        catch (IOException)
+        {
+            return [];
+        }
+    }
+
     /// <summary>The lists that are not empty in the network of a process, by the kernel's counters.</summary>
     public static IEnumerable<string> ListsInUse(int process)
     {

@@ -151,6 +151,9 @@ public static class Capability
     /// <summary>Supports the single strategy.</summary>
     public const string SingleStrategy = "single-strategy";
 
+    /// <summary>Keeps an imported unit's address filter, variables and other restrictions.</summary>
+    public const string UnitRestrictions = "unit-restrictions";
+
     /// <summary>Traces a probe through the relay, and serves <c>/v1/traces</c>.</summary>
     public const string Traces = "traces";
 
@@ -219,6 +222,7 @@ public static class Capability
         SignedRecords,
         SingleStrategy,
         Traces,
+        UnitRestrictions,
         Voting,
         Withdraw,
         WorkerHost,

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using VersionManager.Contracts.Findings;
+using VersionManager.Contracts.Units;
 
 namespace VersionManager.Contracts.Control;
 
@@ -51,9 +52,22 @@ public sealed record HostPlan(
     bool? SetAside = null
 )
 {
-    /// <summary>The warnings as data. The recipe checks them against the operator's consent before it prints the plan.</summary>
+    /// <summary>The warnings as data. Whoever adds one checks it against the operator's consent.</summary>
     [JsonIgnore]
     public IReadOnlyList<Finding> Findings { get; init; } = [];
+
+    /// <summary>What the imported version and all later ones keep of the unit. The node reads it itself.</summary>
+    public UnitConfinement? Confinement { get; init; }
+
+    /// <summary>Adds warnings, both as data and as text.</summary>
+    public HostPlan Warn(IEnumerable<Finding> findings) =>
+        findings.ToArray() is [_, ..] added
+            ? this with
+            {
+                Warnings = [.. (Warnings ?? []).Union(added.Select(finding => $"{finding}"))],
+                Findings = [.. Findings.Union(added)],
+            }
+            : this;
 
     /// <summary>The service, for messages.</summary>
     public string DescribeService() => Unit is null ? "the host's service" : string.Join(" and ", Units());

@@ -32,6 +32,8 @@ public sealed partial record OutputRules(IReadOnlyList<string> All, IReadOnlyLis
         {
             if (table.Split([' ', '\n'], 3) is not [var family, var name, var listing] || name is "vmproxy" or "vmproxy_guard")
                 continue;
+            if (name.StartsWith(WellKnown.UnitFilterTable, StringComparison.Ordinal))
+                continue;
             if (family is not ("ip" or "inet") && !(hasIp6 && family == "ip6"))
                 continue;
             listing += "\n";

@@ -57,6 +57,9 @@ public static class WellKnown
     /// <summary>The group whose members may use <see cref="ControlSocket"/>.</summary>
     public const string ControlGroup = "vmproxy";
 
+    /// <summary>How the names of the nft tables with imported units' address filters begin.</summary>
+    public const string UnitFilterTable = "vmproxy_units";
+
     /// <summary>Where the daemon keeps releases, state and guests on a node.</summary>
     public const string DataFolder = "/var/lib/vmproxy";
 

@@ -100,6 +100,7 @@ internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
                 .Select(chain => $"{chain.GetProperty("family").GetString()} {chain.GetProperty("table").GetString()}")
                 .Where(table => table.Split(' ')[0] is "ip" or "inet" || (hasIp6 && table.Split(' ')[0] is "ip6"))
                 .Where(table => table.Split(' ')[1] is not (NodeRuleScript.Table or GuardScript.Table))
+                .Where(table => !table.Split(' ')[1].StartsWith(WellKnown.UnitFilterTable, StringComparison.Ordinal))
                 .Distinct(StringComparer.Ordinal),
         ];
     }

@@ -9,12 +9,18 @@ internal sealed partial class NodeClient
     public async Task<HostPlan> PlanHandoverAsync(string application, HandoverRequest request, CancellationToken cancellation)
     {
         await RequireAsync(Capability.Handovers, "imports, restarts and exports", cancellation).ConfigureAwait(false);
+        if (request.Kind == HandoverKind.Import)
+            await RequireImportsAsync(cancellation).ConfigureAwait(false);
         return await ReadAsync(
                 PostAsync($"/v1/handovers/{Escape(application)}/plan", request, cancellation, CheckHookTimeout),
                 ContractsJson.Default.HostPlan
             )
             .ConfigureAwait(false);
     }
+
+    /// <summary>Refuses a daemon whose import would drop the unit's address filter and variables.</summary>
+    public Task RequireImportsAsync(CancellationToken cancellation) =>
+        RequireAsync(Capability.UnitRestrictions, "imports that keep a unit's restrictions", cancellation);
 
     /// <summary>Starts one, which the node then finishes or reverts by itself.</summary>
     public Task<HandoverInfo> StartHandoverAsync(string application, HandoverRequest request, CancellationToken cancellation) =>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Fleet.Distributions;
 using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Install;
@@ -72,12 +73,15 @@ internal sealed record UpgradeHost(VmNode Node, NodeFacts Facts, HostState State
     }
 
     /// <summary>Changes nothing. After a reboot a version can serve before its start has ended, which this waits for.</summary>
-    public Task<PlannedHandover> PlanExportAsync(FleetWork work)
+    public Task<PlannedHandover> PlanExportAsync(Version? wanted, FleetWork work)
     {
+        // Nothing may keep the imported server from its own service. The findings are still shown.
+        Consent consent =
+            wanted == Plan?.FromRelease ? work.Consent.With(Harm.Loss).With(Harm.Access).With(Harm.WrongResult) : work.Consent;
         var plan = new HostPlan(Variables: new Dictionary<string, string> { ["EXPORT_IN_PLACE"] = "1" });
         var survey = new HandoverSurvey(
             Node,
-            new(HandoverKind.Export, Plan: plan) { Accept = work.Consent.NamesOrNull },
+            new(HandoverKind.Export, Plan: plan) { Accept = consent.NamesOrNull },
             work.Cancellation
         );
         var waited = Stopwatch.StartNew();

@@ -219,7 +219,7 @@ internal sealed class UpgradeRunner(PreparedDatabaseUpgrade prepared, FleetWork 
         PlannedHandover[] plans = await Task.WhenAll(
                 from host in hosts
                 where host.Server is { IsManaged: true }
-                select host.PlanExportAsync(work)
+                select host.PlanExportAsync(prepared.Wanted, work)
             )
             .ConfigureAwait(false);
         if (plans.FirstOrDefault(plan => plan.Request.Version != prepared.Wanted) is { } other)

@@ -66,6 +66,8 @@ internal sealed class UpgradeSurvey(UpgradeGoal goal, FleetWork work)
             host = await PlanBuildAsync(host, suite).ConfigureAwait(false);
         host = host with { Plan = await new RecipeSurvey(host, goal, work).RunAsync().ConfigureAwait(false) };
         host = await FirewallSurvey.CheckAsync(host, work.Consent, work.Cancellation).ConfigureAwait(false);
+        if (host is { Plan.Release: not null, State.Daemon: DaemonState.Permanent })
+            await host.Node.Client.RequireImportsAsync(work.Cancellation).ConfigureAwait(false);
         if (host is not { Plan.Release: not null, State.Daemon: DaemonState.Absent })
             return host;
         IReadOnlyList<string> packages = await new TemporaryDaemon(host.Node, work).CheckAsync(host.Facts).ConfigureAwait(false);
@@ -108,7 +110,7 @@ internal sealed class UpgradeSurvey(UpgradeGoal goal, FleetWork work)
             host.Server is { IsManaged: true }
                 ? host with
                 {
-                    ExportWarnings = (await host.PlanExportAsync(work).ConfigureAwait(false)).Plan.Warnings ?? [],
+                    ExportWarnings = (await host.PlanExportAsync(plan.Wanted, work).ConfigureAwait(false)).Plan.Warnings ?? [],
                 }
                 : host;
     }

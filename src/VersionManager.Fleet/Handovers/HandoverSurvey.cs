@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Recipes;
 using VersionManager.Fleet.Releases;
@@ -8,6 +9,17 @@ namespace VersionManager.Fleet.Handovers;
 /// <summary>Asks one node what an import or export would do.</summary>
 internal sealed class HandoverSurvey(VmNode node, HandoverRequest request, CancellationToken cancellation)
 {
+    public static readonly Rule NoStateFolder = Rule.Warning(
+        Harm.Loss,
+        "The release has no state folder, so it keeps no file that it writes.",
+        "Name the service's data folders with New-AppRelease -State."
+    );
+    public static readonly Rule ServiceCanStartAgain = Rule.Warning(
+        Harm.Loss,
+        "Nothing keeps the service from being started again on the guest's data.",
+        "Name its unit with -Unit, or disable its start at boot first."
+    );
+
     /// <summary>Lets a recipe discover the service.</summary>
     /// <param name="application">The application's name.</param>
     /// <param name="name">The recipe's name.</param>
@@ -82,15 +94,13 @@ internal sealed class HandoverSurvey(VmNode node, HandoverRequest request, Cance
             [
                 .. manifest.State.Select((path, index) => new FolderGrant(FolderKind.State, statePaths?[index] ?? path, path)),
             ],
-            Warnings =
-            [
-                .. Warning(manifest.State.Count == 0, "The release has no state folder, so it keeps no file that it writes."),
-                .. Warning(
-                    request.Plan!.Unit is null,
-                    "Nothing keeps the service from being started again beside the guest. Disable its start at boot."
-                ),
-            ],
         };
+        plan = plan.Warn([
+            .. NoStateFolder.When(manifest.State.Count == 0 && manifest.Shared is null or []),
+            .. ServiceCanStartAgain.When(plan.Unit is null),
+        ]);
+        if (Consent.Of(request.Accept).Judge(plan.Findings).Texts(Severity.Refusal) is [_, ..] refusals)
+            throw NodeErrorKind.HarmNotAccepted.At(node.Name, string.Join(' ', refusals));
         PlannedHandover planned = await PlanAsync(
                 manifest.Application,
                 request with
@@ -102,8 +112,6 @@ internal sealed class HandoverSurvey(VmNode node, HandoverRequest request, Cance
             )
             .ConfigureAwait(false);
         return planned with { Release = _ => release };
-
-        static string[] Warning(bool applies, string text) => applies ? [text] : [];
     }
 
     /// <summary>Plans the export of the active version, with its recipe unless the operator names the service.</summary>

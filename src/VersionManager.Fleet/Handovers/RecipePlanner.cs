@@ -33,13 +33,8 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
             }
         }
 
-        async Task<PlannedHandover> AskAsync(string text)
-        {
-            PlannedHandover planned = await PlannedHandover
-                .OfAsync(node, application, request with { Script = text }, cancellation)
-                .ConfigureAwait(false);
-            return planned with { Request = WarnOfDaemon(planned.Request, info.DaemonVersion) };
-        }
+        Task<PlannedHandover> AskAsync(string text) =>
+            PlannedHandover.OfAsync(node, application, request with { Script = text }, cancellation);
     }
 
     /// <summary>The module's own copy of the recipes' program.</summary>
@@ -59,19 +54,6 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
         return result.ExitStatus == 0
             ? result.Output.TrimEnd().Split('\n')[^1]
             : throw NodeErrorKind.HandoverFailed.At(node.Name, $"the upload of {RecipeProgram.Name} failed: {result.Reason}");
-    }
-
-    /// <summary>0.3.0, the first daemon with handovers, left the directives of an export's unit to the recipe.</summary>
-    public static HandoverRequest WarnOfDaemon(HandoverRequest request, string daemonVersion)
-    {
-        const string Warning =
-            "With this node's daemon, a new unit gets none of the imported unit's limits and drop-ins. Run Install-VmNode first.";
-        return daemonVersion == "0.3.0" && request is { Kind: HandoverKind.Export, Plan: { Unit: not null } plan }
-            ? request with
-            {
-                Plan = plan with { Warnings = [.. plan.Warnings ?? [], Warning] },
-            }
-            : request;
     }
 
     // The daemons of 0.4.0 and earlier do not set this variable.

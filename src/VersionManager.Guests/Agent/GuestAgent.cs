@@ -89,13 +89,16 @@ internal sealed class GuestAgent : IDisposable
 
     private void AssumeUser()
     {
+        if (_spec.Umask is { } mask)
+            ProcessCalls.SetUmask(mask);
+        uint[] groups = [.. _user.Groups, .. _spec.Groups ?? []];
         if (UmlBoot.IsHere)
         {
             // The agent needs root's privileges to power the guest off. Its children get only the real user.
-            ProcessCalls.SetRealUser(_user.Id, _user.Group, _user.Groups);
+            ProcessCalls.SetRealUser(_user.Id, _user.Group, groups);
             return;
         }
-        ProcessCalls.BecomeUser(_user.Id, _user.Group, _user.Groups);
+        ProcessCalls.BecomeUser(_user.Id, _user.Group, groups);
         // Images log to /proc/1/fd/1. The agent now has no privilege that the application lacks.
         InitCalls.MakeDumpable();
     }

@@ -107,6 +107,8 @@ public static class GuestApi
             Locks = HostFolders.PlacedPaths(guest) is [_, ..] locks ? locks : null,
             StopSignal = guest.Spec.Manifest.StopSignal is { } signal ? LinuxSignal.Parse(signal) : null,
             StopHook = guest.Spec.Manifest.Hooks.Stop,
+            Umask = guest.Spec.Confinement?.Umask,
+            Groups = guest.Spec.Confinement?.Groups,
             UsesHostListeners = guest.Spec.UsesHostListeners,
         };
 

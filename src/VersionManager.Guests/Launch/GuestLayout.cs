@@ -77,6 +77,7 @@ internal static class GuestLayout
                 .Concat(guest.Folders.Options.Hidden)
                 .Concat(HostFolders.Hidden(guest.Folders.Options))
                 .Concat(HostSecrets.KeyFoldersBeside(guest.Spec.Manifest.User))
+                .Concat(UnitPaths.Hidden(guest))
                 .Select(Path.GetFullPath)
                 .Distinct(),
         ];

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using VersionManager.Contracts.Units;
 using VersionManager.Guests.Model;
 
 namespace VersionManager.Guests.Launch;
@@ -86,6 +87,9 @@ internal sealed record LaunchPlan
     /// <summary>Likewise, <see cref="GuestSpec.UsesHostListeners"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool UsesHostListeners { get; init; }
+
+    /// <summary>Likewise, <see cref="GuestSpec.Confinement"/>.</summary>
+    public UnitConfinement? Confinement { get; init; }
 }
 
 /// <summary>How a <see cref="LaunchPlan"/> is written.</summary>

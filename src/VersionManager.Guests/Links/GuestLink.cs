@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Units;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 
@@ -54,6 +55,9 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
 
     /// <summary>Whether only root may connect from the host to the guest's private address, which no input rule covers.</summary>
     internal bool IsOnlyForRoot { get; init; }
+
+    /// <summary>What the imported unit could reach; null for all.</summary>
+    internal AddressFilter? Addresses { get; init; }
 
     /// <summary>What a shadow may reach; null for a real version.</summary>
     internal ShadowFilter? Shadow { get; init; }

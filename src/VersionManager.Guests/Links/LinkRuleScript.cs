@@ -12,8 +12,7 @@ internal static class LinkRuleScript
     {
         string host = Hexadecimal(link.Network.Address),
             own = Hexadecimal(link.PrivateAddress),
-            // A shadow's filter translates what it allows.
-            translate = link.Shadow is null ? $"ip saddr set {link.PrivateAddress} " : "",
+            translate = TranslationOf(link),
             source = $"ip saddr {link.Network.Address}";
         // All chains end in a drop: only what is translated passes.
         return $$"""
@@ -25,6 +24,7 @@ internal static class LinkRuleScript
                     ip daddr {{WellKnown.OwnNode}} ip protocol tcp {{source}} meta pkttype host {{translate}}accept
                     {{link.HostPorts.Rules(link)}}
                     {{Hairpin(link)}}
+                    {{DropDenied(link)}}
                     arp saddr ip {{link.Network.Address}} arp saddr ip set {{link.PrivateAddress}} accept
                     # For the node itself; the daemon hears them before this.
                     meta pkttype { broadcast, multicast } drop
@@ -48,6 +48,16 @@ internal static class LinkRuleScript
             delete table ip {{table}}
 
             """;
+
+    // This also stops the responses to forwarded clients. The daemon and the predecessor stay reachable.
+    private static string DropDenied(GuestLink link) =>
+        link.Addresses is { } filter
+            ? $"ip daddr {WellKnown.OwnNode} ip saddr {link.Network.Address} ip protocol udp {TranslationOf(link)}accept\n"
+                + string.Join('\n', filter.MatchDenied("daddr").Select(denied => $"{denied} meta l4proto {{ tcp, udp }} drop"))
+            : "";
+
+    // A shadow's filter translates what it allows.
+    private static string TranslationOf(GuestLink link) => link.Shadow is null ? $"ip saddr set {link.PrivateAddress} " : "";
 
     // What a guest sends to its node's advertised address returns to it, as from that address, and so reaches no other version.
     // Exchanging the two addresses keeps all checksums valid, also in the packet that an ICMP error quotes.

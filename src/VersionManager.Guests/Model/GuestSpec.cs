@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
+using VersionManager.Contracts.Units;
 
 namespace VersionManager.Guests.Model;
 
@@ -26,6 +27,10 @@ public sealed record GuestSpec(
     /// <summary>Whether the host accepts its clients. Otherwise they are forwarded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool UsesHostListeners { get; init; }
+
+    /// <summary>What it keeps of the unit from which its application was imported; null for nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UnitConfinement? Confinement { get; init; }
 
     /// <summary>Whether it only runs commands. It takes the version's place, so the two never share a state folder.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

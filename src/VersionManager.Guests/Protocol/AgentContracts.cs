@@ -55,6 +55,12 @@ internal sealed record AgentSpec
     /// <summary>The operator's state folders, which the agent locks before it starts the application; null for none.</summary>
     public IReadOnlyList<string>? Locks { get; init; }
 
+    /// <summary>The mode bits that new files lack; null for the usual ones.</summary>
+    public int? Umask { get; init; }
+
+    /// <summary>The groups that the user gets besides its own; null for none.</summary>
+    public IReadOnlyList<uint>? Groups { get; init; }
+
     /// <summary>Whether the host accepts the clients.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool UsesHostListeners { get; init; }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Units;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Storage;
@@ -13,11 +14,13 @@ namespace VersionManager.Guests.Recovery;
 /// <param name="ForgetFlowsOf">The guest's private addresses: a list, or a single string in 904ad65.</param>
 /// <param name="Shadow">What makes the guest a shadow; null for a real version.</param>
 /// <param name="UsesHostListeners">See <see cref="GuestSpec.UsesHostListeners"/>.</param>
+/// <param name="Confinement">See <see cref="GuestSpec.Confinement"/>.</param>
 internal sealed record StoredPlan(
     IReadOnlyList<LaunchBind> Binds,
     JsonElement? ForgetFlowsOf,
     ShadowSpec? Shadow = null,
-    bool UsesHostListeners = false
+    bool UsesHostListeners = false,
+    UnitConfinement? Confinement = null
 )
 {
     /// <summary>Whether the guest was started with IPv6.</summary>
@@ -43,6 +46,7 @@ internal sealed record StoredPlan(
         {
             Shadow = Shadow,
             UsesHostListeners = UsesHostListeners,
+            Confinement = Confinement,
         };
     }
 

@@ -226,6 +226,7 @@ internal sealed class GuestTable
             {
                 HostPorts = new HostPorts([.. record.Spec.Manifest.HostPorts.Select(ManagedPort.Parse)]),
                 LoopbackClients = record.Spec.Manifest.LoopbackClients,
+                Addresses = record.Spec.Confinement?.Addresses,
                 IsOnlyForRoot = record.Spec.UsesHostListeners,
                 Shadow = record.Spec.Shadow is { } shadow
                     ? new ShadowFilter([.. record.Spec.Manifest.Ports.Select(ManagedPort.Parse)], shadow.ParseRules())

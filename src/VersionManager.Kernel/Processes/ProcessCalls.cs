@@ -108,6 +108,8 @@ internal static unsafe partial class ProcessCalls
     /// <summary>Sets the umask to 022.</summary>
     public static void ResetUmask() => _ = SetMaskNative(0b000_010_010);
 
+    public static void SetUmask(int mask) => _ = SetMaskNative((uint)mask);
+
     public static void NewSession() => _ = SetSessionNative();
 
     /// <summary>Becomes another user for good, in all threads (glibc does this).</summary>

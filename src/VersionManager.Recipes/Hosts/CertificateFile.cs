@@ -10,7 +10,7 @@ namespace VersionManager.Recipes.Hosts;
 internal sealed record CertificateFile(string Path, string[] Folders, bool IsSafe)
 {
     public static readonly Rule CertificateRenewal = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "A guest may not see a renewed {file}.",
         "Keep it in /etc or in a shared folder of the application, or restart the version after each renewal."
     );

@@ -16,8 +16,9 @@ internal sealed record CopyDisk(string Folder, string Mount, string DataMount, l
         "Free some space, or enlarge that file system."
     );
     public static readonly Rule DataIsMountPoint = Rule.Warning(
-        Harm.None,
-        "The data directory is the mount point {folder}, so the upgraded data will be on {mount} instead."
+        Harm.Loss,
+        "The data directory is the mount point {folder}, so the upgraded data will be on {mount} instead.",
+        "Snapshots of that file system would miss it. Move the data to a folder below the mount point first."
     );
 
     public static readonly Rule DiskNotRoots = Rule.Refusal(

@@ -37,4 +37,13 @@ internal static class ExportedRelease
             HostPath.AddGuestFolder(folder, isOpened: false);
         Identity.Enter(Account.Find(hook["VM_USER"] ?? "root"));
     }
+
+    /// <summary>The imported service's variables. The daemon gives them to a unit that replaces the imported one.</summary>
+    public static Dictionary<string, string> CarriedVariables(Hook hook)
+    {
+        const string Prefix = "VM_CARRIED_";
+        return hook
+            .Variables.Where(variable => variable.Key.StartsWith(Prefix, StringComparison.Ordinal))
+            .ToDictionary(variable => variable.Key[Prefix.Length..], variable => variable.Value);
+    }
 }

@@ -90,7 +90,7 @@ internal static class HostPhases
 
     private static HostPlan Discover(Hook hook, Func<Hook, IImport> import, ServerSearch search)
     {
-        HostPlan plan = import(hook).Discover(search);
+        HostPlan plan = ServiceSettings.AddLocale(import(hook).Discover(search), search.Process?.Environment ?? []);
         IImport planned = import(After(plan, hook));
         // The later phases and the guest get this account's rights.
         if (!Account.IsCurrent(planned.Origin.Account) || !Account.IsCurrent(plan.User))

@@ -6,7 +6,7 @@ namespace VersionManager.Recipes.Hosts;
 internal static class PeerUsers
 {
     public static readonly Rule PeerUserUnknown = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "These users are not in /etc/passwd, so a guest may not recognize them at its socket: {users}.",
         "Add them to that file, or let them log in with a password."
     );

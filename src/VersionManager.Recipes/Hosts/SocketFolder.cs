@@ -11,7 +11,7 @@ internal sealed record SocketFolder(string Path, bool IsOpen)
     );
 
     public static readonly Rule SocketLosesUsers = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "The socket gets a group or an ACL from {folder}, and a guest's socket does not.",
         "Admit those users with the server's own group and the socket's mode."
     );

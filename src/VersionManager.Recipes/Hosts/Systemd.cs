@@ -15,6 +15,12 @@ internal static partial class Systemd
     public static string Property(string unit, string name) =>
         Identity.AsRoot(() => Host.Run("systemctl", "show", "--property", name, "--value", "--", unit));
 
+    /// <summary>A unit's file and drop-ins in the order in which they apply, without the daemon's.</summary>
+    public static IEnumerable<string> FilesOf(string unit) =>
+        from file in Property(unit, "DropInPaths").Split(' ').Prepend(Property(unit, "FragmentPath"))
+        where file is ['/', ..] && !file.EndsWith("-vmproxy.conf", StringComparison.Ordinal)
+        select file;
+
     /// <summary>Returns 0 if the unit is not running.</summary>
     public static int MainProcess(string unit) =>
         int.TryParse(Property(unit, "MainPID"), CultureInfo.InvariantCulture, out int id) ? id : 0;

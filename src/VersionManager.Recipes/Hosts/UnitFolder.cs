@@ -10,13 +10,13 @@ namespace VersionManager.Recipes.Hosts;
 internal sealed partial record UnitFolder(string Path, bool IsSafe)
 {
     public static readonly Rule UnitPathNotShared = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "The server loses its unit's write access to {path}.",
         $"If it needs a folder there, {HostRules.ShareFolder}"
     );
 
     // Packages' units name these for data, logs and configuration, which the plan covers. Other servers use them too.
-    private static readonly string[] OfPackages = ["redis", "valkey", "mysql", "postgresql", "etcd"];
+    private static readonly string[] OfPackages = ["redis", "valkey", "sentinel", "mysql", "postgresql", "etcd"];
     private static readonly string[] PackageParents = ["/var/lib", "/var/log", "/etc"];
 
     // A guest does not start without its shared folders, and a reboot or systemd-tmpfiles empties the first four.

@@ -35,9 +35,8 @@ internal sealed partial record UnitProgram(string Text, string[] Names)
     private static UnitProgram Read(string unit, string[] names, string? except)
     {
         IEnumerable<string> texts =
-            from file in Systemd.Property(unit, "DropInPaths").Split(' ').Prepend(Systemd.Property(unit, "FragmentPath"))
-            where file is ['/', ..] && Path.GetFileName(file) != except
-            where !file.EndsWith("-vmproxy.conf", StringComparison.Ordinal)
+            from file in Systemd.FilesOf(unit)
+            where Path.GetFileName(file) != except
             select Identity.AsRoot(() => HostFiles.ReadOrEmpty(file));
         return new(RawText.Decode(string.Join('\n', texts)), names);
     }

@@ -122,7 +122,13 @@ internal sealed class UpgradeDraft(Hook hook, DatabaseUpgradePlan plan, params s
             Revision = data.Max(path => NextRevision(path, HostFiles.Entries(Path.GetDirectoryName(path)!))),
             Remarks = Lasting.Distinct().Texts(Severity.Note),
             Resolved = resolved,
-            Release = release.With([.. ofImport, .. Disk.Check(data.Sum(SizeOf)), .. Lasting, .. Findings]),
+            Release = release.With([
+                .. ofImport,
+                .. ServiceSettings.CheckUnits(import),
+                .. Disk.Check(data.Sum(SizeOf)),
+                .. Lasting,
+                .. Findings,
+            ]),
         };
     }
 

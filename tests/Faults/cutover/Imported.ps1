@@ -21,7 +21,7 @@ function Start-GatedImport {
     Invoke-Tool sync --file-system @($demo.Hosts.Folder | Join-Path -ChildPath 'var/lib/vmproxy')
     $on = @{ Application = $demo.Application; Node = $demo.VmNodes; WarningAction = 'Ignore' }
     $older = @{ Recipe = $demo.Recipe; Path = Join-Path $demo.Folder '1.0'; SigningKey = $demo.SigningKey }
-    Import-AppVersion @on @older -Version 1.0 -Unit $unit -Force 6>$null
+    Import-AppVersion @on @older -Version 1.0 -Unit $unit -Accept PatroniRulesIgnored -Force 6>$null
     foreach ($setting in $Fleet.Scenario.Settings.GetEnumerator()) { Set-AppSetting @on -Name $setting.Key -Value $setting.Value }
     Copy-Item $older.Path (Join-Path $demo.Folder '2.0') -Recurse
     $parameters = Add-HookGate -Demo $demo -Parameters (Initialize-CutoverRelease -Demo $demo -Version 2.0)

@@ -102,7 +102,7 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
 '@
         try {
             Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/own" -WhatIf @on -WarningVariable said `
-                -Accept Access 6>$null
+                -Accept Access, WrongResult 6>$null
             $script:planned = [string[]]$said
         }
         finally {
@@ -131,7 +131,8 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
         Start-Workload $demo $endpoint -IdleMilliseconds 400
         Wait-Workload $demo
         $warnings = Invoke-Stage import {
-            $null = Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/db" @on -WarningVariable said 6>$null
+            $null = Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/db" @on -WarningVariable said `
+                -Accept UnitPathNotShared 6>$null
             $said
         }
 

@@ -13,6 +13,7 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
         $hosts, $nodes = $demo.Hosts, $demo.VmNodes
         $on = @{ Application = 'postgresql'; Force = $true; ErrorAction = 'Stop'; WarningAction = 'Ignore' }
         $import = @{ Version = '1.0'; Recipe = 'postgresql'; Path = "$($demo.Folder)/1.0"; SigningKey = $demo.SigningKey } + $on
+        $import.Accept = 'PatroniRulesIgnored'
         $written = @{ Steps = 0 }
 
         # The write does not wait: success means that the leader is the same.

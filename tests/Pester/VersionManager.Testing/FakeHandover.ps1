@@ -2,7 +2,7 @@
 function Set-FakeHandover {
     param([Parameter(Mandatory, Position = 0)] [object[]] $Node, [Parameter(Mandatory, Position = 1)] [string[]] $Application)
     $info = New-FakeNodeInfo | ConvertFrom-Json
-    $info.capabilities += 'handovers'
+    $info.capabilities += 'handovers', 'unit-restrictions'
     Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
     Set-FakeAnswer $Node 'GET /v1/traffic' '{"sequence":1,"items":[]}'
     foreach ($name in $Application) {

@@ -90,6 +90,7 @@ internal sealed class RunningDaemon
             Get<ProxyService.Hosting.IGuestHost>(),
             Versions,
             Get<ProxyService.Handovers.HandoverRunner>(),
+            Get<ProxyService.Handovers.AddressFilters>(),
             Get<LostState>()
         ).StartAsync(default);
         await StartAsync<Carrying>();

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using VersionManager.Contracts.Control;
-using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Recipes;
 
 namespace VersionManager.Fleet.Tests.Recipes;
@@ -49,16 +47,6 @@ public sealed class HostProgramTests : IDisposable
         Assert.Equal("The upload of vmrecipe is damaged.\n", Run(_program.Install(Upload) + _program.Find + Call));
         Assert.Empty(Directory.GetFiles(Cache));
     }
-
-    [Theory]
-    [InlineData(HandoverKind.Export, "0.3.0", 1)]
-    [InlineData(HandoverKind.Export, "0.4.0", 0)]
-    [InlineData(HandoverKind.Import, "0.3.0", 0)]
-    public void Plan_WarnsOfADaemonThatCarriesNoDirectives(HandoverKind kind, string daemon, int warnings) =>
-        Assert.Equal(
-            warnings,
-            RecipePlanner.WarnOfDaemon(new(kind, Plan: new("db", Warnings: [])), daemon).Plan!.Warnings!.Count
-        );
 
     private static string Run(string script)
     {

@@ -52,6 +52,7 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
             Log = guest.Folders.Log,
             Shadow = guest.Spec.Shadow,
             UsesHostListeners = guest.Spec.UsesHostListeners,
+            Confinement = guest.Spec.Confinement,
             Program = ToolRunner.Find("runc"),
             Arguments =
             [

@@ -108,8 +108,17 @@ internal static class OciConfigBuilder
                     "/proc/sched_debug",
                     "/proc/scsi",
                     "/sys/firmware",
+                    .. UnitPaths.Masked(guest),
                 ],
-                ["/proc/asound", "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"],
+                [
+                    "/proc/asound",
+                    "/proc/bus",
+                    "/proc/fs",
+                    "/proc/irq",
+                    "/proc/sys",
+                    "/proc/sysrq-trigger",
+                    .. UnitPaths.ReadOnly(guest),
+                ],
                 guest.Link.GuestSettings.Concat(guest.Spec.UsesHostListeners ? BindAnyAddress() : []).ToDictionary()
             )
         );

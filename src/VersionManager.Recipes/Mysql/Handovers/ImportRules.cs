@@ -68,8 +68,8 @@ internal static class ImportRules
     );
     public static readonly Rule EnvironmentLost = Rule.Warning(
         Harm.None,
-        "The guest does not get the unit's TZ or LD_PRELOAD.",
-        $"Set them with {FrontEnd.Current.SetOption}."
+        "Only the imported version keeps the server's LD_PRELOAD.",
+        "If later versions need that library, set the variable in their releases."
     );
     public static readonly Rule ExternalLogin = Rule.Warning(
         Harm.Access,
@@ -178,7 +178,7 @@ internal static class ImportRules
             yield return OtherPortsClose.Of(server.Port);
         else if (facts.Listeners > 1)
             yield return Finding.Note("The port of the X Protocol closes. No client has used it since the server's start.");
-        if (facts.Environment.Any(name => name is "TZ" or "LD_PRELOAD"))
+        if (facts.Environment.Any(name => name is "LD_PRELOAD"))
             yield return EnvironmentLost.Of();
         int wanted = int.Parse(globals["max_connections"], CultureInfo.InvariantCulture);
         int possible = GuestTasks - RecipeTasks - facts.OwnThreads;

@@ -26,17 +26,23 @@ internal static partial class AccessImport
         "Restrict it in the host's firewall."
     );
     public static readonly Rule PamLogin = Rule.Warning(
-        Harm.None,
-        MayStop + "a guest has neither the passwords of the host's users nor its daemons."
+        Harm.Access,
+        MayStop + "a guest has neither the passwords of the host's users nor its daemons.",
+        UsePasswords
     );
     public static readonly Rule LocalLoginServer = Rule.Warning(
-        Harm.None,
-        MayStop + "a guest cannot reach the host's own ident, LDAP or RADIUS server."
+        Harm.Access,
+        MayStop + "a guest cannot reach the host's own ident, LDAP or RADIUS server.",
+        UsePasswords
     );
-    public static readonly Rule Ipv6LoopbackRule = Rule.Warning(Harm.None, MayStop + "clients of ::1 appear as 127.0.0.1.");
+    public static readonly Rule Ipv6LoopbackRule = Rule.Warning(
+        Harm.Access,
+        MayStop + "clients of ::1 appear as 127.0.0.1.",
+        "Add the same rule for that address."
+    );
 
     public static readonly Rule SameHostRule = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         MayStop + "in a guest, '{keyword}' knows only loopback and the node's address.",
         "Name the addresses instead."
     );
@@ -46,11 +52,12 @@ internal static partial class AccessImport
         "Name the addresses instead."
     );
     public static readonly Rule KerberosLogin = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         MayStop + "a guest lacks /etc/krb5.keytab.",
         "Keep the server's key in a keytab of its own."
     );
 
+    private const string UsePasswords = "Remove the line, or give those roles a password and the method scram-sha-256.";
     private const string MayStop = "Line {number} of pg_hba.conf may stop working: ";
 
     /// <summary>Returns the release's pg_hba.conf.</summary>

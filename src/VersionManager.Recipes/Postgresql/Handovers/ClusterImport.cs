@@ -27,7 +27,7 @@ internal static partial class ClusterImport
         "Change that setting when you promote it."
     );
     public static readonly Rule OwnRulesAdopted = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "The host's own clients of its network address get the rules that pg_hba.conf has for the primary's address."
     );
     public static readonly Rule ReplicasLeftOut = Rule.Warning(

@@ -120,7 +120,7 @@ internal sealed class Export : IExport
         if (server.Cluster is not null)
         {
             Write("start.conf", "disabled\n");
-            Write("environment", $"PGBACKREST_PG1_PATH = '{server.Data}'\n");
+            Write("environment", files.ClusterVariables(), _version.Variables.Count > 0 ? "640" : "644");
         }
         string release = $"{server.Folder}/release";
         Host.Command("cp", "-RP", "--preserve=mode", ".", release).In(_version.Release).Run();

@@ -24,7 +24,7 @@ internal static class ExportPlan
         "Add a service that starts it with the configuration in {folder}, as the user {user}."
     );
     public static readonly Rule VariablesLostAtExport = Rule.Warning(
-        Harm.None,
+        Harm.WrongResult,
         "The server loses these variables, unless you give them to its new service: {names}."
     );
     public static readonly Rule PsqlNeedsPort = Rule.Warning(
@@ -112,8 +112,12 @@ internal static class ExportPlan
             yield return NoStartAtBoot.Of(server.Folder, version.Account.User);
         if (version.HostSockets is null)
             yield return Finding.Note($"The server gets a socket in {server.Sockets}, with peer authentication.");
-        if (version.Origin?.Variables is string names && !server.ReplacesCluster)
-            yield return VariablesLostAtExport.Of(names);
+        bool GetsVariable(string name) =>
+            version.Variables.TryGetValue(name, out string? value)
+            && (server.Cluster is null ? server.Unit is not null && version.OriginUnit is not null : !value.Contains('\n'));
+        string[] lost = [.. version.Origin?.Variables?.Split(' ').Where(name => !GetsVariable(name)) ?? []];
+        if (lost is not [] && !server.ReplacesCluster)
+            yield return VariablesLostAtExport.Of(string.Join(' ', lost));
         if (version is not { Origin: { } origin, Imported: null })
             yield break;
         yield return Finding.Note($"The imported server can no longer be started. Its data in {origin.Data} is out of date.");

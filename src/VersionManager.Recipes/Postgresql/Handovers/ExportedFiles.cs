@@ -146,6 +146,15 @@ internal sealed partial class ExportedFiles(
         );
     }
 
+    /// <summary>The file "environment" of a Debian cluster, whose server gets no other variables.</summary>
+    public string ClusterVariables() =>
+        Lines([
+            .. from variable in version.Variables.OrderBy(each => each.Key, StringComparer.Ordinal)
+            where !variable.Value.Contains('\n')
+            select $"{variable.Key} = '{variable.Value.Replace(@"\", @"\\").Replace("'", "''")}'",
+            $"PGBACKREST_PG1_PATH = '{server.Data}'",
+        ]);
+
     /// <summary>Patroni's local configuration. As in the guest, it does not write the access rules.</summary>
     public string PatroniSettings()
     {

@@ -35,6 +35,9 @@ internal sealed record ExportedVersion(
     public string? OriginUnit { get; init; }
     public string? OriginVersion { get; init; }
 
+    /// <summary>The values of the imported server's variables.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The imported server, if this is its version.</summary>
     public Origin? Imported => Version == OriginVersion ? Origin : null;
 
@@ -70,6 +73,7 @@ internal sealed record ExportedVersion(
             PatroniConfiguration = hook["POSTGRES_PATRONI"],
             HostOrigin = HostOrigin.Parse(hook["POSTGRES_HOST_FILES"]),
             Origin = Origin.Parse(hook),
+            Variables = ExportedRelease.CarriedVariables(hook),
             OriginUnit = hook["VM_ORIGIN_UNIT"],
             OriginVersion = hook["VM_ORIGIN_VERSION"],
         };

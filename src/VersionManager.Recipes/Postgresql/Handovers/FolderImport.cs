@@ -18,8 +18,8 @@ internal static class FolderImport
         $"Share any other that it needs with {FrontEnd.Current.GrantFolder}, and check pg_stat_archiver afterwards."
     );
     public static readonly Rule Syslog = Rule.Warning(
-        Harm.None,
-        "A guest cannot reach syslog.",
+        Harm.Loss,
+        "A guest cannot reach syslog, so the server's log would be lost.",
         "Add stderr to log_destination."
     );
     public static readonly Rule CertificateInData = Rule.Warning(
@@ -62,7 +62,10 @@ internal static class FolderImport
             draft.Note($"The server's log goes to {FrontEnd.Current.Log}.");
         else if (server["log_directory"] is ['/', ..] logs)
             draft.Share("The log", logs.TrimEnd('/'));
-        draft.AddIf(server["log_destination"].Contains("syslog", StringComparison.Ordinal), Syslog);
+        if (server["log_destination"].Trim() == "syslog")
+            draft.Findings.Add(Syslog.Of());
+        else if (server["log_destination"].Contains("syslog", StringComparison.Ordinal))
+            draft.Findings.AddRange(HostRules.CheckLogs(facts.Application, "syslog"));
         foreach (string file in server.Certificates())
         {
             if (file[0] != '/' || file.IsBelow(data))

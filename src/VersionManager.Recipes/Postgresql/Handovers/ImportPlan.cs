@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
+using VersionManager.Contracts.Units;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -22,11 +23,15 @@ internal static partial class ImportPlan
     public static readonly Rule NoServiceManager = Rule.Refusal(
         "Without systemd, only a cluster of Debian's pg_createcluster is supported."
     );
-    public static readonly Rule VariablesLostAtImport = Rule.Warning(Harm.None, "The server loses these variables: {names}.");
+    public static readonly Rule VariablesLostAtImport = Rule.Warning(
+        Harm.WrongResult,
+        "The server loses these variables: {names}.",
+        "Use settings in postgresql.conf instead, and restart it without them."
+    );
     public static readonly Rule LocalSubscription = Rule.Warning(
-        Harm.None,
-        "A subscription cannot reach another program of this host.",
-        "Check pg_stat_subscription."
+        Harm.WrongResult,
+        "A subscription whose publisher is on this host would stop getting changes.",
+        "Move the publisher, or drop the subscription."
     );
     public static readonly Rule SubscriptionBlocksSwitch = Rule.Warning(
         Harm.None,
@@ -39,8 +44,9 @@ internal static partial class ImportPlan
         $"Its config.tar.gz gets lines marked '{ServerLock.Tag}', which you must undo before pg_restorecluster."
     );
     public static readonly Rule PasswordInRelease = Rule.Warning(
-        Harm.None,
-        "The configuration seems to hold a password, which the release's files will show."
+        Harm.Access,
+        "The configuration seems to hold a password, which every node with the release can read.",
+        "Move it to a file that only the server reads, such as a passfile or the archiver's own configuration."
     );
 
     public static IEnumerable<Finding> CheckVersion(ServerFacts server) => server.Version < 120000 ? [TooOldToImport.Of()] : [];
@@ -124,14 +130,13 @@ internal static partial class ImportPlan
                 continue;
             bool Starts(params string[] prefixes) => prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
             // These suit only this version's programs and data. The next ones would mislead the hooks.
-            if (Starts("LD_") || name == "PGBACKREST_PG1_PATH")
+            if (Starts("LD_") || name == "PGBACKREST_PG1_PATH" || value.Contains(draft.Origin.Data, StringComparison.Ordinal))
                 draft.Environment[name] = value;
             else if (Starts("PG", "POSTGRES_", "VM_") && !Starts("PG_", "PGBACKREST_"))
                 lost.Add(name);
             else
             {
-                bool isSecret =
-                    Secret().IsMatch(entry) && value is not ([_] or "true" or "false" or "yes" or "no" or "on" or "off");
+                bool isSecret = UnitRules.IsSecret(name, value);
                 (isSecret ? draft.Secrets : draft.Settings)[name] = value;
                 if (isSecret || !Starts("LANG", "LC_"))
                     kept.Add(name);
@@ -149,9 +154,9 @@ internal static partial class ImportPlan
     )]
     private static partial Regex OperatorsName();
 
-    [GeneratedRegex("PASS|SECRET|KEY|TOKEN|CREDENTIAL|AUTH|://[^/]*@")]
-    private static partial Regex Secret();
-
-    [GeneratedRegex(@"^[^#\n]*(ldapbindpasswd|radiussecret|password=)", RegexOptions.IgnoreCase | RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^[^#\n]*(ldapbindpasswd|radiussecret|(password|secret\w*|token)=|://[^/\s:]*:[^/\s]*@)",
+        RegexOptions.IgnoreCase | RegexOptions.Multiline
+    )]
     private static partial Regex Password();
 }

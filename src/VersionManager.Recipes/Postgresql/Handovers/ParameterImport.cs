@@ -31,7 +31,11 @@ internal static partial class ParameterImport
         Harm.None,
         "ALTER SYSTEM keeps {name} at {value}. A switch may need {needed}."
     );
-    public static readonly Rule PendingEdit = Rule.Warning(Harm.None, "The edited setting {name} takes effect.");
+    public static readonly Rule PendingEdit = Rule.Warning(
+        Harm.WrongResult,
+        "The edited setting {name} takes effect.",
+        "Undo the edit, or restart the server first."
+    );
 
     /// <summary>The values of defaults.conf and the start hook.</summary>
     public static readonly Dictionary<string, string> Defaults = new()

@@ -34,17 +34,18 @@ internal static partial class PatroniImport
         "Patroni's cluster has {count} members. Import all of them in one command."
     );
     public static readonly Rule PatroniRulesIgnored = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "Changes to pg_hba and pg_ident in Patroni's configuration will have no effect.",
-        "Edit the host's pg_hba.conf and pg_ident.conf instead."
+        "Remove them there, and edit the host's pg_hba.conf and pg_ident.conf instead."
     );
     public static readonly Rule PatroniSlotsAtImport = Rule.Warning(
         Harm.None,
         "A switch will refuse Patroni's permanent slots: {slots}."
     );
     public static readonly Rule HandoverEmptiesUnlogged = Rule.Warning(
-        Harm.None,
-        "Patroni starts a leader through recovery, which empties its unlogged tables."
+        Harm.Loss,
+        "Patroni starts a leader through recovery, which empties its unlogged tables.",
+        "To keep their rows, first run: ALTER TABLE name SET LOGGED"
     );
 
     public static void Plan(ImportFacts facts, PatroniProcess patroni, ImportDraft draft)
@@ -76,7 +77,10 @@ internal static partial class PatroniImport
         );
         if (facts.Server.IsStandby)
             return;
-        draft.Findings.Add(PatroniRulesIgnored.Of());
+        if (configuration.Keys.Intersect(["postgresql.pg_hba", "postgresql.pg_ident"]).Any())
+            draft.Findings.Add(PatroniRulesIgnored.Of());
+        else
+            draft.Note("Access rules stay in the host's pg_hba.conf and pg_ident.conf, and Patroni cannot replace them.");
         draft.AddIf(configuration.Slots is not [], PatroniSlotsAtImport, string.Join(' ', configuration.Slots));
         draft.AddIf(facts.HasUnloggedTables, HandoverEmptiesUnlogged);
     }

@@ -27,7 +27,7 @@ internal sealed record PoolerImport(
         "Use pool_mode = transaction, and set PGBOUNCER_HOST, PGBOUNCER_USER and PGBOUNCER_PASSWORD for one of its admin_users."
     );
     public static readonly Rule PoolerEnds = Rule.Warning(
-        Harm.None,
+        Harm.Access,
         "The PgBouncer at port {port} stops with the export.",
         "Move its clients to the server's own port or to a PgBouncer of the host first."
     );

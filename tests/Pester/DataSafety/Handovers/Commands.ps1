@@ -45,16 +45,17 @@ AfterAll {
 Describe 'A service without a recipe' {
     It 'is left alone by -WhatIf, and by an import that names a folder which does not exist' {
         $release = New-Release 0.8
-        Import-AppVersion -Path $release @service -Node $node -WhatIf 3>$null
+        Import-AppVersion -Path $release @service -Accept Loss -Node $node -WhatIf 3>$null
 
-        { Import-AppVersion -Path $release @service -StatePath /var/lib/none -Node $node -Force -ErrorAction Stop 3>$null } |
+        { Import-AppVersion -Path $release @service -Accept Loss -StatePath /var/lib/none -Node $node -Force `
+            -ErrorAction Stop 3>$null } |
             Should -Throw '*no folder /var/lib/none*'
         Get-Place | Should -Be host
     }
 
     It 'is started again if the guest fails' {
         $broken = New-Release 0.9 'echo broken; exit 1'
-        { Import-AppVersion -Path $broken @service -Node $node -Force -ErrorAction Stop 3>$null } |
+        { Import-AppVersion -Path $broken @service -Accept Loss -Node $node -Force -ErrorAction Stop 3>$null } |
             Should -Throw -ErrorId 'HandoverFailed,*' -ExpectedMessage '*previous process serves*broken*'
 
         Get-Place | Should -Be host
@@ -62,14 +63,14 @@ Describe 'A service without a recipe' {
     }
 
     It 'is started again if the daemon is killed during the import' {
-        $import = { param($path, $service, $node) Import-AppVersion -Path $path @service -Node $node -Force }
+        $import = { param($path, $service, $node) Import-AppVersion -Path $path @service -Accept Loss -Node $node -Force }
 
         Stop-DaemonIn stop $import (New-Release 1.0), $service, $node | Should -BeLike '*daemon restarted*'
         Get-Place | Should -Be host
     }
 
     It 'is imported' {
-        $imported = Import-AppVersion -Path (New-Release 1.0) @service -Node $node -Force 3>$null
+        $imported = Import-AppVersion -Path (New-Release 1.0) @service -Accept Loss -Node $node -Force 3>$null
 
         $imported.Kind | Should -Be Import
         $imported.Pause | Should -BeGreaterThan ([timespan]::Zero)
@@ -121,7 +122,7 @@ Describe 'A service without a recipe' {
     }
 
     It 'is imported again, as another version' {
-        $null = Import-AppVersion -Path (New-Release 1.1) @service -Node $node -Force 3>$null
+        $null = Import-AppVersion -Path (New-Release 1.1) @service -Accept Loss -Node $node -Force 3>$null
 
         Get-Place | Should -Be guest
     }

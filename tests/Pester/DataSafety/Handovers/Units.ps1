@@ -48,12 +48,20 @@ http {
             grep -om1 "wiki[-.0-9]*service" /proc/$p/cgroup || echo guest; done'
     }
 
+    # curl's status is 28 after its timeout.
+    function Assert-Filter {
+        Invoke-Host $machine 'for source in 127.0.0.1 127.0.0.2; do
+            curl -so /dev/null --connect-timeout 2 --interface $source 127.0.0.1:8080/first && echo 0 || echo $?; done' |
+            Should -Be 0, 28
+    }
+
     $unit = '[Service]', 'User=www-data', 'PrivateTmp=yes', 'Environment=TOKEN=x "MODE=a SECRET=b"', 'UMask=007',
+        'IPAddressDeny=127.0.0.2', 'SupplementaryGroups=adm', 'InaccessiblePaths=/etc/wiki.conf.old', 'ReadOnlyPaths=/var/tmp',
         'TasksMax=77', 'ExecStop=/usr/bin/curl -fsSm 20 -T /etc/hostname http://127.0.0.1:8080/stopped',
         'ExecStart=/usr/sbin/nginx -e stderr -c /etc/wiki.conf', 'KillSignal=SIGQUIT', 'KillMode=mixed' -join "`n"
     $null = Invoke-Host $machine "cat >/etc/wiki.conf <<'END'`n$configuration`nEND
         cat >/etc/systemd/system/wiki.service <<'END'`n$unit`nEND
-        install -d -o www-data /var/lib/wiki /var/lib/disk; systemctl start wiki
+        echo old >/etc/wiki.conf.old; install -d -o www-data /var/lib/wiki /var/lib/disk; systemctl start wiki
         curl -fsS --retry 30 --retry-delay 1 --retry-connrefused -T /etc/hostname $url/first"
     $client = "until [ -e /tmp/done ]; do i=`$((i+1)); curl -fsSm 120 -X PUT -d `$i $url/n`$i && echo n`$i; sleep 0.1; done"
     $null = Invoke-Host $machine "echo '$client' >/tmp/client
@@ -67,11 +75,13 @@ AfterAll {
 }
 
 Describe 'A web server without a recipe' {
-    It 'has the settings of its unit named that the release lacks, without their values' {
-        Import-AppVersion -Path (New-Release 0.8 @{ User = 'nobody' }) -Unit wiki @on -WhatIf -WarningVariable warnings 3>$null
+    It 'needs consent to run as another user, and has the options of its unit named that a guest lacks' {
+        $import = @{ Path = New-Release 0.8 @{ User = 'nobody' }; Unit = 'wiki'; WhatIf = $true }
+        { Import-AppVersion @import @on 3>$null } | Should -Throw -ErrorId 'HandoverBlocked,*' -ExpectedMessage '*UserDiffers*'
 
-        "$warnings" | Should -Match 'UMask=0007, TasksMax=77, ExecStop,'
-        "$warnings" | Should -Match 'variables of wiki.service: MODE\.'
+        Import-AppVersion @import @on -Accept UserDiffers -WarningVariable warnings 3>$null
+
+        "$warnings" | Should -Match 'wiki.service: TasksMax=77, ExecStop,'
         "$warnings" | Should -Match 'runs as www-data, but the release as nobody'
     }
 
@@ -106,6 +116,14 @@ Describe 'A web server without a recipe' {
 
         Invoke-Host $machine 'ls /var/lib/wiki' | Should -Contain stopped -Because 'its stop command reaches the held port'
         Get-Place | Should -Be guest
+    }
+
+    It "keeps its unit's address filter, variables, umask, groups and closed paths" {
+        $script = 'echo ${#MODE}; umask; id -Gn; cat /etc/wiki.conf.old; touch /var/tmp/new 2>/dev/null || echo read-only'
+
+        Invoke-VmGuest wiki 1.0 @on -Command sh, -c, $script |
+            Should -Be 10, '0007', 'www-data adm', 'read-only'
+        Assert-Filter
     }
 
     It 'stays behind its gateway if the unit of a later version fails' {
@@ -145,6 +163,8 @@ Describe 'A web server without a recipe' {
         (Invoke-Host $machine "curl -fsS $url/given") -join "`n" | Should -BeExactly "$text|$text"
         Invoke-Host $machine 'stat -c %a /etc/default/wiki-2.0' | Should -Be 600
         Invoke-Host $machine 'systemctl show -p TasksMax wiki-2.0' | Should -Be TasksMax=77
+        Invoke-Host $machine 'grep ^MODE /etc/default/wiki-2.0' | Should -Be 'MODE="a SECRET=b"'
+        Assert-Filter
     }
 
     It 'has failed no upload, and has all of them after an uninstall and a reboot' {

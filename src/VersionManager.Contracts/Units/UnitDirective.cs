@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 
-namespace VersionManager.ProxyService.Handovers;
+namespace VersionManager.Contracts.Units;
 
 /// <summary>What a directive of a unit means for a handover.</summary>
-internal enum DirectiveKind
+public enum DirectiveKind
 {
     /// <summary>Any that is not listed, so that none vanishes silently.</summary>
     Other,
@@ -13,24 +13,41 @@ internal enum DirectiveKind
 
     /// <summary>A limit, priority or filter. It suits any version of the program, and holds no secret.</summary>
     Resource,
+
+    /// <summary>Isolation that a guest keeps, or replaces with its own.</summary>
     Sandbox,
+
+    /// <summary>A restriction, or another view of the files, that no guest has.</summary>
+    Restriction,
+
+    /// <summary>A command that runs beside the server's start or stop.</summary>
+    Command,
+
+    /// <summary>Variables.</summary>
     Environment,
 }
 
 /// <summary>An assignment in a unit's file or drop-in (systemd.syntax(7)).</summary>
 /// <remarks><c>systemctl show</c> does not tell what a unit sets from the host's defaults.</remarks>
-internal sealed partial record UnitDirective(string File, string Section, string Name, string Value)
+public sealed partial record UnitDirective(string File, string Section, string Name, string Value)
 {
+    /// <summary>What it means for a handover.</summary>
     public DirectiveKind Kind =>
         ReplacedName().IsMatch(Name) ? DirectiveKind.Replaced
+        : RestrictionName().IsMatch(Name) ? DirectiveKind.Restriction
+        : Name is "ExecCondition" or "ExecStartPre" or "ExecStartPost" or "ExecStopPost" ? DirectiveKind.Command
         : SandboxName().IsMatch(Name) ? DirectiveKind.Sandbox
         : ResourceName().IsMatch(Name) ? DirectiveKind.Resource
         : Name is "Environment" or "EnvironmentFile" ? DirectiveKind.Environment
         : DirectiveKind.Other;
 
     /// <summary>Whether earlier assignments to its name stay in effect.</summary>
-    public bool AddsToList => Name is "IPAddressAllow" or "IPAddressDeny" or "SupplementaryGroups" && Value != "";
+    public bool AddsToList => ListName().IsMatch(Name) && Value != "";
 
+    /// <summary>Whether a package has installed its file. A recipe knows what such a unit does.</summary>
+    public bool IsPackaged => File.Split('/') is ["", "lib", ..] or ["", "usr", "lib", ..];
+
+    /// <summary>Reads the text of a file.</summary>
     public static IEnumerable<UnitDirective> Parse(string file, string text)
     {
         string section = "",
@@ -62,6 +79,20 @@ internal sealed partial record UnitDirective(string File, string Section, string
         all.GroupBy(directive => directive.Name)
             .Select(same => same.Last())
             .Where(last => last.Value != "" || last.Name == "CapabilityBoundingSet");
+
+    /// <summary>The assignments after the last empty one to their name.</summary>
+    public static IEnumerable<UnitDirective> Assigned(IEnumerable<UnitDirective> all) =>
+        all.GroupBy(directive => directive.Name).SelectMany(same => same.Reverse().TakeWhile(each => each.Value != "").Reverse());
+
+    [GeneratedRegex("^(IPAddress.*|SupplementaryGroups|Environment.*|Exec.*|.*Paths|.*Directories)$")]
+    private static partial Regex ListName();
+
+    [GeneratedRegex(
+        "^(Root(Directory|Image)|TemporaryFileSystem|Bind(ReadOnly)?Paths|MountImages|NetworkNamespacePath|SocketBindDeny|NFTSet"
+            + "|Restrict(NetworkInterfaces|FileSystems)|IP(In|E)gressFilterPath|BPFProgram|AppArmorProfile|SELinuxContext"
+            + "|SmackProcessLabel)$"
+    )]
+    private static partial Regex RestrictionName();
 
     [GeneratedRegex(
         "^(Description|Documentation|Type|ExecStart|ExecReload|User|Group|PIDFile|GuessMainPID|NotifyAccess|KillMode"
