@@ -37,6 +37,18 @@ It 'serves the other version from the same units and folders, also after a reboo
         Should -BeNullOrEmpty
 }
 
+It 'refuses a hidden v2 key before the first restart' {
+    $request = 'curl -sf 127.0.0.1:2379/v2/keys/_hidden -X'
+    $null = Invoke-Host $machine[0] "$request PUT -d value=1"
+    $members = Invoke-Host $machine 'systemctl show -P MainPID etcd'
+
+    $run = Invoke-Upgrade 3.4
+
+    "$($run.Errors)" | Should -BeLike '*such as /_hidden*V2Keys*'
+    Invoke-Host $machine 'systemctl show -P MainPID etcd' | Should -Be $members
+    $null = Invoke-Host $machine[0] "$request DELETE"
+}
+
 It 'goes back to the package' {
     $null = Assert-Upgrade 3.4
 

@@ -36,6 +36,16 @@ AfterAll {
     Remove-VmTestbed "trixie-$PID"
 }
 
+It 'is refused before the first restart if a job uses mariadb-backup' {
+    Skip-Offline
+    $server = Invoke-Host $machine 'mariadb -e "BACKUP STAGE START; BACKUP STAGE END"; pgrep -x mariadbd'
+
+    $run = Invoke-Upgrade trixie @{ Unit = 'mariadb' }
+
+    "$($run.Errors)" | Should -BeLike '*-Accept BackupJobBreaks*'
+    Invoke-Host $machine 'pgrep -x mariadbd; systemctl restart mariadb' | Should -Be $server
+}
+
 It "serves from Debian 13's server, and stays managed until the host is upgraded" {
     Skip-Offline
     $result = (Assert-Upgrade trixie @{ Unit = 'mariadb' }).Output[0]
