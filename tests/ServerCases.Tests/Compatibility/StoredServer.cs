@@ -36,6 +36,9 @@ public sealed class StoredServer(string release, string recipe) : IAsyncDisposab
     public async Task AssertSwitchesAndRollsBackAsync()
     {
         await _application.StartAsync(Configure(Release.Of(recipe, "2.0")));
+        // The etcd recipe of 0.2.0 records no settings.
+        if ((release, recipe) is ("5edadbf", "etcd"))
+            _application.Settings["ACCEPT_FINDINGS"] = "UnrecordedSettings";
         await _application.SwitchAsync("2.0");
         // The daemon runs this hook after a switch. Not every earlier recipe can follow, so its report does not matter.
         await _application.FollowAsync();

@@ -46,6 +46,7 @@ public sealed class EtcdAccessTests : IAsyncDisposable
     public async Task Switch_ToStatedDifferences_ListsThemAndRefusesTheWayBackAsAnnounced()
     {
         await _application.StartAsync(Strict, Relaxed);
+        _application.Settings["ACCEPT_FINDINGS"] = "NoRollback";
 
         string plan = (await _application.SwitchAsync("2.0"))["check"].Text;
 

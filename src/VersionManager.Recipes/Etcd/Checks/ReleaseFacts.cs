@@ -50,7 +50,8 @@ internal sealed record ReleaseFacts(Release Source, Release Target, bool IsForwa
     );
     public static readonly Rule NoWayBack = Rule.Warning(
         Harm.Loss,
-        "The way back will be refused, because version {source} {obstacle}."
+        "The way back will be refused, because version {source} {obstacle}.",
+        "To keep it open, first restart that version with the new release's recipe, user and access rules."
     );
 
     /// <summary>Names only the first cause, because it also hides the files that the later ones ask for.</summary>

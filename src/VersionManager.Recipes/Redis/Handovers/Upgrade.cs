@@ -65,6 +65,7 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
         {
             draft.CheckUnit(server.Service.Unit, Service.UnitPrograms, from.File);
             draft.Findings.AddRange(CheckSwitch(server.Unsaved.Config, Variables.Verify.Text(hook) != "off"));
+            draft.Findings.AddRange(SentinelCheck.ExternalSentinel.When(server is { Sentinels: not null, OwnSentinel: null }));
             draft.CheckFiles([
                 server.Service.Config,
                 server.Unsaved.Config.PathOf("aclfile", server.Service.Data),
