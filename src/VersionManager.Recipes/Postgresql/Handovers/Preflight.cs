@@ -132,6 +132,8 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
                 )
             ),
         ];
+        if (new RoleCodeDecision(copy, methods[^1]).ReverseObstacle() is string obstacle)
+            findings.Add(MethodDecision.ReverseReplicationUnsafe.Of(obstacle));
         List<string> untried = [];
         foreach (Database database in servers.Source.Databases())
         {
