@@ -92,7 +92,7 @@ public sealed class SwitchAppVersionCommand : CutoverCmdlet
                     versions
                 )
         );
-        if (planned is null || (!CopyOnly && !RunWorkflow(work => UnsavedFiles.AllowAsync(work, nodes, application, IsLeft))))
+        if (planned is null || (!CopyOnly && !RunWorkflow(work => KeepsFilesAsync(work, application, planned))))
             return;
         if (planned.Where(IsConfirmed).ToArray() is not { Length: > 0 } confirmed)
             return;
@@ -105,13 +105,23 @@ public sealed class SwitchAppVersionCommand : CutoverCmdlet
         if (results.Values.Any(result => result is { IsWaiting: true }))
             WriteHost($"Clients have not moved. Run {command} to switch, or Stop-StateMigration {application} to cancel.");
         WriteObject(confirmed.Select(results.GetValueOrDefault).OfType<AppCutover>(), enumerateCollection: true);
+    }
 
-        bool IsLeft(string node, Version version) =>
-            planned.Any(cutover =>
-                cutover.Plan is { IsNeeded: true } plan
-                && plan.From == version
-                && cutover.Others.Append(cutover.Coordinator).Any(member => member.Name == node)
-            );
+    private static Task<bool> KeepsFilesAsync(FleetWork work, string application, IReadOnlyList<PlannedCutover> planned)
+    {
+        (NodeTraffic Member, Version? From)[] left =
+        [
+            .. from cutover in planned
+            where cutover.Plan is { IsNeeded: true }
+            from member in cutover.Others.Append(cutover.Coordinator)
+            select (member, (Version?)cutover.Plan!.From),
+        ];
+        return UnsavedFiles.AllowAsync(
+            work,
+            left.Select(each => each.Member.Node),
+            application,
+            (node, version) => left.Any(each => each.Member.Name == node && each.From == version)
+        );
     }
 
     private bool IsConfirmed(PlannedCutover cutover)
