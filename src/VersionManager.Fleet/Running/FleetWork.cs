@@ -28,7 +28,7 @@ internal sealed record FleetWork(IWorkOutput Output, int Throttle, CancellationT
             Output.WriteWarning($"{node}: {warning}");
     }
 
-    /// <summary>As <see cref="Require"/>, for findings that name their nodes. It reports the error instead of throwing it.</summary>
+    /// <summary>As <see cref="Require"/>, for findings that name their nodes. It reports the error without throwing.</summary>
     public bool Allows(string target, IEnumerable<Finding> findings, NodeErrorKind kind = NodeErrorKind.HarmNotAccepted)
     {
         Finding[] all = Consent.Judge(findings.Distinct());

@@ -29,7 +29,7 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
 
     public static readonly Rule NoFinalMigration = Rule.Warning(
         Harm.Loss,
-        "{version} is not running on {nodes}, so it gets no final migration there, and the newer version may lack its last writes.",
+        "{version} is not running on {nodes}, so it gets no final migration there, and the newer one may lack its last writes.",
         "Start it first with New-VmGuest."
     );
 

@@ -98,7 +98,8 @@ public static partial class VolatileFiles
 
     // Other hidden folders can have a program's whole database.
     [GeneratedRegex(
-        @"^/run(/|$)|/(te?mp|logs?|pids|sessions|templates_c|__pycache__|([^/]*[-_.])?caches?([-_.][^/]*)?|framework/views|tomcat[^/]*/work"
+        @"^/run(/|$)|/(te?mp|logs?|pids|sessions|templates_c|__pycache__|([^/]*[-_.])?caches?([-_.][^/]*)?"
+            + @"|framework/views|tomcat[^/]*/work"
             + @"|\.(next|nuxt|npm|yarn|pm2|bundle|gem|gradle|m2|dotnet|aspnet|nuget|java|oracle_jre_usage|pki|fontconfig"
             + @"|gunicorn|turbo|vite|config/(configstore|matplotlib|chromium|google-chrome)))(/|$)",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture

@@ -38,7 +38,9 @@ Describe 'Nodes that require signed records' -Tag Integration {
         $null = Install-VmNode $strict -RequireSignedRecords:$false @daemon
         $null = Stop-AppVersion ledger 2.0 -Node $nodes -DrainSec 0 -Force -Accept Access, Loss, WrongResult 3>$null
         Get-AppVersion -Node $nodes[1] -Application 'signed-*' | Where-Object State -EQ Running | Sort-Object IsDefault |
-            ForEach-Object { $null = Stop-AppVersion $_.Application $_.Version -Node $nodes -DrainSec 0 -Force -Accept Access 3>$null }
+            ForEach-Object {
+                $null = Stop-AppVersion $_.Application $_.Version -Node $nodes -DrainSec 0 -Force -Accept Access 3>$null
+            }
     }
 
     It 'show the setting, which needs a key' {
