@@ -9,7 +9,6 @@
     Release     = @{
         Path       = 'bin/publish'
         Start      = 'Shop', '--urls', 'http://0.0.0.0:8080'
-        User       = 'nobody'
         Strategy   = 'Single'
         Gateway    = @{ listen = 'tcp/80'; upstream = 8080 }
         # Rendering a form needs the Data Protection keys, and warms the application up.

@@ -5,6 +5,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Guests.Drivers;
 using VersionManager.Guests.Drivers.Namespace;
 using VersionManager.Guests.Drivers.Uml;
+using VersionManager.Guests.Launch;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Recovery;
@@ -62,6 +63,8 @@ public sealed class GuestManager : IAsyncDisposable
         _drivers = drivers.ToImmutableDictionary(d => d.Isolation);
         _supervisor = new GuestSupervisor(options, _table, _drivers, _commands, time, log);
         _starter = new GuestStarter(options, _table, _drivers, _supervisor, _commands, _links, _access, tools, time, log);
+        if (options.Grants is { } grants)
+            grants.Changed += () => ForeignFolders.Cover(options, _table.Guests);
     }
 
     /// <summary>A guest has ended that nobody told to end; its <see cref="Guest.Reason"/> says why. It stays listed as failed

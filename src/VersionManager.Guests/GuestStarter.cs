@@ -52,7 +52,7 @@ internal sealed class GuestStarter(
                     + "which need the isolation 'namespace'."
             );
         await ReleaseRoot.UnpackAsync(spec, tools, options.UnpackTimeout, cancellation);
-        HostUser user = ReleaseRoot.RequireUser(spec);
+        HostUser user = ReleaseRoot.RequireUser(spec, options);
         Guest guest = await AddAsync(access.Grant(spec));
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancellation, guest.Stopping.Token);
         long start = time.GetTimestamp();
@@ -71,11 +71,13 @@ internal sealed class GuestStarter(
             _agent.Place();
             HostFolders.CreateSocketFolders(guest, user);
             PoolerFolder.Create(guest, user);
+            ScratchFolders.Create(guest, user);
             LogFile.Begin(guest.LogPath, options.LogLimit);
             guest.LogStart = new FileInfo(guest.LogPath).Length;
             NodeProcess process = await driver.BootAsync(guest, user, both.Token);
             table.Note(guest, record => record with { Process = process });
             supervisor.Watch(guest);
+            ForeignFolders.Cover(options, table.Guests);
             Task booted = guest.Channel.WaitForAsync(GuestStage.Booted, both.Token);
             await links.KeepWhileAsync(
                 guest,

@@ -21,6 +21,8 @@ function New-ReleaseDescription {
     Set-Content "$tree/version" $Major
     $release += @{
         Start = 'run.sh', 'start'; HealthHook = 'run.sh', 'health'; StopHook = 'run.sh', 'stop'; State = "/var/lib/$Application"
+        # The earlier daemons have no user for each application.
+        User = 'root'
     }
     if ($Major -gt 1) { $release.MigrateHook = 'run.sh', 'migrate' }
     $variables = @{ PRIMARY = $Run.Hosts[0].Address; ACCEPT_FINDINGS = 'Loss' }

@@ -188,8 +188,8 @@ internal sealed class GuestHost : IGuestHost
             return (guest.HiddenDataWarning, null);
         string warning = TerminalText.EscapeLine(
             $"It writes to {string.Join(", ", folders)}, outside its state folders. Those files are in memory, and are lost "
-                + "when the guest stops. Write data to a state folder (New-AppRelease -State), and scratch files to "
-                + $"/tmp/cache. {guest.HiddenDataWarning}".TrimEnd()
+                + "when the guest stops. Write data to a state folder (New-AppRelease -State), and other files to "
+                + $"a scratch folder (-Scratch). {guest.HiddenDataWarning}".TrimEnd()
         );
         string[] unsaved =
         [

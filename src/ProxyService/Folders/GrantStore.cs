@@ -24,7 +24,7 @@ internal sealed class GrantStore : IGuestGrants
         _all = _file.Load(file => file.Load())?.Grants ?? [];
     }
 
-    /// <summary>The grants have changed.</summary>
+    /// <inheritdoc/>
     public event Action? Changed;
 
     /// <inheritdoc/>

@@ -130,7 +130,10 @@ internal sealed class GatewayStarter(
         ReleaseManifest manifest = release.Manifest;
         IReadOnlyList<string> words = manifest.Gateway!.Program!;
         // Outside every guest nobody's code is root's.
-        HostUser? user = HostUser.Find(manifest.User);
+        HostUser? user =
+            manifest.HasOwnUser() && ApplicationUser.Of(manifest.Application) is var own
+                ? new(own.Name!, own.Id, own.Group, own.Home, own.Groups)
+                : HostUser.Find(manifest.User);
         bool isRoot = user is null or { Id: 0 };
         return new GatewayLaunch
         {
@@ -159,6 +162,7 @@ internal sealed class GatewayStarter(
             {
                 MountPoint = folders.MountPointOf(spec.Application),
                 Hidden = folders.Data.HiddenWith(folders.RunFolder),
+                UserOf = manifest.HasOwnUser() ? manifest.Application : null,
                 Binds =
                 [
                     new LaunchBind(release.Tree, manifest.Path, ReadOnly: true),

@@ -5,6 +5,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Kernel.Files;
+using VersionManager.Kernel.Users;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
@@ -39,7 +40,7 @@ internal sealed class ExportedUnit(
         ReleaseManifest release = store.Require(key).Manifest;
         var files = new UnitFiles(key);
         IReadOnlyList<string?> state = plan.State ?? [.. folders.StateOf(key).Select(PlaceOf)];
-        if (FindObstacle(release, state, files) is { } obstacle)
+        if ((FindObstacle(release, state, files) ?? FindForeignFiles(release, files)) is { } obstacle)
             throw new RefusalException(
                 ProblemCode.HandoverBlocked,
                 TerminalText.EscapeLine($"The node cannot write a unit for {key}: {obstacle}."),
@@ -51,6 +52,8 @@ internal sealed class ExportedUnit(
             "On the host, the program is not isolated.",
             $"The release is copied to {files.Tree}. Its variables, settings and secrets go to {files.Environment}.",
         ];
+        if (LacksAccount(release))
+            changes = [.. changes, $"The node creates the account {release.UserName()}."];
         return plan.Warn(CheckPorts(key, release)) with
         {
             Unit = $"{files.Name}.service",
@@ -72,6 +75,8 @@ internal sealed class ExportedUnit(
         ReleaseManifest manifest = release.Manifest;
         var files = new UnitFiles(key);
         UnitBind[] binds = BindsOf(manifest, folders.StateOf(key), files);
+        if (LacksAccount(manifest))
+            await CreateAccountAsync(key.Application, cancellation);
         await shell.RunAsync(
             key.Application,
             ["cp", "--archive", "--no-target-directory", release.Tree, files.Tree],
@@ -118,6 +123,36 @@ internal sealed class ExportedUnit(
         return others is [] ? [] : [PrivatePortsOpen.Of(others)];
     }
 
+    private static bool LacksAccount(ReleaseManifest release) =>
+        release.HasOwnUser() && HostUser.Find(release.UserName()) is null;
+
+    private async Task CreateAccountAsync(string application, CancellationToken cancellation)
+    {
+        GuestAccount own = ApplicationUser.Of(application);
+        string id = FormattableString.Invariant($"{own.Id}");
+        if (HostUser.FindGroup(own.Name!) is null)
+            await shell.RunAsync(application, ["groupadd", "--gid", id, own.Name!], cancellation);
+        // With such an id, an entry in lastlog would make that file hundreds of gigabytes long.
+        string[] options = ["--system", "--no-log-init", "--create-home", "--home-dir", own.Home, "--shell", "/usr/sbin/nologin"];
+        await shell.RunAsync(application, ["useradd", .. options, "--uid", id, "--gid", id, own.Name!], cancellation);
+    }
+
+    // Only a guest's mounts let the application's own user stand for another owner.
+    private string? FindForeignFiles(ReleaseManifest release, UnitFiles files)
+    {
+        if (!release.HasOwnUser())
+            return null;
+        GuestAccount own = ApplicationUser.Of(release.Application);
+        if (HostUser.Find(own.Name!) is { } account && account.Id != own.Id)
+            return $"the host's account {own.Name} has another id than the application's, {own.Id}";
+        if (release.HasPrivateFiles())
+            return $"it has files that {own.Name} could not read on the host";
+        return BindsOf(release, folders.StateOf(new(release.Application, release.Version)), files)
+            .Where(bind => !bind.ReadOnly && FileStatus.Read(bind.HostPath, followsLink: true)?.User is { } id && id != own.Id)
+            .Select(bind => $"{own.Name} could not write to {bind.HostPath}, which needs chown -R {own.Id}:{own.Group}")
+            .FirstOrDefault();
+    }
+
     private string? FindObstacle(ReleaseManifest release, IReadOnlyList<string?> state, UnitFiles files) =>
         !HostShell.HasSystemd ? "the host does not run systemd"
         : release.ProgramArchive is not null ? "it has an image"
@@ -131,6 +166,7 @@ internal sealed class ExportedUnit(
         : BindsOf(release, state, files)
             .SelectMany(bind => new[] { bind.HostPath, bind.Path })
             .Append(release.WorkingFolder ?? "")
+            .Concat((release.Scratch ?? []).SelectMany(release.FoldersAt))
             .FirstOrDefault(path => !UnitText.IsPlain(path))
             is { } special
             ? $"the path '{special}' has special characters"

@@ -93,7 +93,7 @@ internal sealed class HandoverPlanner(
             request,
             plan with
             {
-                User = release.Manifest.User,
+                User = release.Manifest.UserName(),
             },
             release.Manifest.Ports.Except(release.Manifest.Gateway?.Ports ?? []),
             cancellation

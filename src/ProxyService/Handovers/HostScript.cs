@@ -3,6 +3,7 @@ using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
+using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Listeners;
@@ -100,7 +101,7 @@ internal sealed class HostScript(
         };
         if (release is not null)
         {
-            own["VM_USER"] = release.Manifest.User;
+            own["VM_USER"] = release.Manifest.UserName();
             own["VM_PORTS"] = string.Join(' ', release.Manifest.Ports);
             own["VM_PATH"] = release.Tree;
             own["VM_ROOT"] = release.Manifest.ProgramArchive is null ? null : "1";
@@ -128,7 +129,7 @@ internal sealed class HostScript(
             request.Plan?.Variables,
             own.Where(variable => !string.IsNullOrEmpty(variable.Value)).ToDictionary(named => named.Key, named => named.Value!),
         ];
-        return release is null ? Run() : filters.AdmitAsync(application, release.Manifest.User, RunExport, cancellation);
+        return release is null ? Run() : filters.AdmitAsync(application, release.Manifest.UserName(), RunExport, cancellation);
 
         Task<string> RunExport() =>
             phase is "plan-export" or "prepare-export" ? loopback.RunAsync(application, Run, cancellation) : Run();

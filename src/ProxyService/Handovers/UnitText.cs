@@ -26,7 +26,7 @@ internal static class UnitText
         TimeSpan stopTimeout
     )
     {
-        string[] account = release.User.Split(':');
+        string[] account = release.UserName().Split(':');
         string?[] lines =
         [
             "[Unit]",
@@ -56,6 +56,7 @@ internal static class UnitText
             .. from bind in binds
             where bind.ReadOnly || bind.HostPath != bind.Path
             select $"Bind{(bind.ReadOnly ? "ReadOnly" : "")}Paths={bind.HostPath}:{bind.Path}",
+            .. (release.Scratch ?? []).SelectMany(release.FoldersAt).Select(path => $"TemporaryFileSystem={path}:mode=1777"),
             GuestMemory.Parse(release.Memory) is { } bytes ? Invariant($"MemoryMax={bytes}") : null,
             release.Cpus is { } cpus ? Invariant($"CPUQuota={cpus * 100:0.##}%") : null,
             HostService.PortsOf(release).Any(port => ManagedPort.Parse(port).Port < 1024)

@@ -51,7 +51,11 @@ internal sealed record PoolerPlan(ReleaseKey Release, ManagedPort Port, ReleaseM
                 Application = PoolerName.Of(release.Application),
                 Version = release.Version,
                 Start = [PoolerName.Program],
-                User = release.User,
+                // The pooler shares files with the server, but has another application's name.
+                User =
+                    release.HasOwnUser() && ApplicationUser.Of(release.Application) is var own
+                        ? FormattableString.Invariant($"{own.Id}:{own.Group}")
+                        : release.User,
                 Path = release.Path,
                 Root = release.Root,
                 Usr = release.Usr,

@@ -130,11 +130,10 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
                 Release     = @{
                     Path       = {{Quote(ReleasePath ?? (Image is null ? "." : ".release"))}}
                     {{(
-                Image is null ? $"Start      = {Quote(Start)}\n        User       = 'nobody'" : $"Image      = {Quote(Image)}"
+                Image is null ? $"Start      = {Quote(Start)}" : $"Image      = {Quote(Image)}"
             )}}
                     Strategy   = 'Single'
                     Gateway    = @{ listen = 'tcp/{{ListenPort}}'; upstream = {{Port}} }
-                    Exclude    = '.git', '.env', '.env.*'
                     SigningKey = {{Quote($"{keys}/{DeploymentKeys.Publisher}")}}
                     # HealthHook = '/usr/bin/curl', '-fsS', 'http://localhost:{{Port}}/'
                     # Asset    = @{ '/assets' = 'public/assets' }
@@ -142,6 +141,7 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
                     # All versions on a host share the State folders, which by default are an image's volumes.
                     SharedState = $true
                     # State     = 'uploads'    # the application's other files are read-only
+                    # Scratch   = 'tmp', 'log'    # writable, and empty at each start; these two are found by themselves
                 }
 
                 # Environment variables. Secrets are names only: values come from $env:{{DesiredState.SecretPrefix}}NAME.

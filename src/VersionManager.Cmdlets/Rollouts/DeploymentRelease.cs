@@ -65,6 +65,8 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
             Version = version,
             Exclude = exclude,
             Force = true,
+            Settings = [.. deployment.ReadSettings().Keys],
+            Original = scratch is not null && Directory.Exists(_folder) ? _folder : null,
         };
         request = addDefaults(request);
         // First, because the process may be killed at any moment.

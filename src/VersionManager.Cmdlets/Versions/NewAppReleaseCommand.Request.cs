@@ -36,6 +36,7 @@ public sealed partial class NewAppReleaseCommand
             Port = Port,
             HostPort = HostPort,
             State = State,
+            Scratch = Scratch,
             Isolation = Isolation,
             Memory = Memory,
             Cpus = Cpus,

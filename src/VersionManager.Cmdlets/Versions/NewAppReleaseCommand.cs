@@ -122,8 +122,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [VersionTransformation]
     public Version? Predecessor { get; set; }
 
-    /// <summary>The user that runs the application. It must exist on the node or in the image. The default is the image's or the
-    /// recipe's user, or <c>root</c>.</summary>
+    /// <summary>The user that runs the application. It must exist on the node or in the image. By default, each application gets an
+    /// unprivileged user of its own. A recipe or an image has its own default, and -Root has <c>root</c>.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     [TextTransformation]
@@ -173,6 +173,11 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     /// relative to the working folder. Without this, each version starts with its own.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public SwitchParameter SharedState { get; set; }
+
+    /// <summary>Writable folders for pid files, caches and logs, absolute or relative to the working folder. Each version has its
+    /// own, without files at each start. The default is the application's tmp and log folders; <c>@()</c> means none.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? Scratch { get; set; }
 
     /// <summary>The kind of guest: Namespace (a container, the default) or Uml (User-mode Linux, with its own kernel).</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
@@ -235,8 +240,9 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [LocalPath]
     public string? SigningKey { get; set; }
 
-    /// <summary>Files and folders to leave out, as gitignore patterns such as <c>.git</c>, <c>*.log</c> or <c>/tests/</c>. They
-    /// take precedence over those in <c>.releaseignore</c> files.</summary>
+    /// <summary>Files and folders to leave out, as gitignore patterns such as <c>*.log</c> or <c>/tests/</c>. They take precedence
+    /// over those in <c>.releaseignore</c> files. Repositories and .env files are left out unless a pattern such as <c>!.env</c>
+    /// names them.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [SupportsWildcards]
     [TextTransformation]
@@ -289,6 +295,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
                 Resolve = path => LocalPath(caller, path),
                 Progress = (status, done) => caller.Progress.Report(folder, status, done),
                 Warn = caller.WriteWarning,
+                Note = note => caller.WriteHost(note),
                 Verbose = caller.WriteVerbose,
             }.Make(distribution);
         }

@@ -10,6 +10,9 @@ public static class Capability
     /// <summary>Monitors running versions, and serves <c>/v1/app-health</c> and rollout samples.</summary>
     public const string AppHealth = "app-health";
 
+    /// <summary>Supports <c>@application</c> as <c>user</c> in <c>release.json</c>.</summary>
+    public const string ApplicationUser = "application-user";
+
     /// <summary>Supports <c>gateway.assetHeaders</c> in <c>release.json</c>.</summary>
     public const string AssetHeaders = "asset-headers";
 
@@ -112,6 +115,9 @@ public static class Capability
     /// <summary>Supports <c>root</c> in <c>release.json</c>.</summary>
     public const string ReleaseRoot = "release-root";
 
+    /// <summary>Supports <c>scratch</c> in <c>release.json</c>.</summary>
+    public const string ReleaseScratch = "release-scratch";
+
     /// <summary>Supports the startup and stop timeouts in <c>release.json</c>.</summary>
     public const string ReleaseTimeouts = "release-timeouts";
 
@@ -174,6 +180,7 @@ public static class Capability
     [
         AdvertisedAddress,
         AppHealth,
+        ApplicationUser,
         AssetHeaders,
         BatchUpload,
         ClientFence,
@@ -208,6 +215,7 @@ public static class Capability
         ReleaseProcess,
         ReleaseReadOnlyRoot,
         ReleaseRoot,
+        ReleaseScratch,
         ReleaseTimeouts,
         ReleaseUsr,
         ReleaseWorker,

@@ -27,7 +27,7 @@ public static class ReleaseChecks
         Check("start", Command(manifest.Start));
         if (manifest.Worker is { } worker)
             Check("worker", Command(worker));
-        Check("user", ReleaseRules.User(manifest.User));
+        Check("user", manifest.HasOwnUser() ? null : ReleaseRules.User(manifest.User));
         foreach (KeyValuePair<string, string> variable in manifest.Environment)
             Check(
                 "environment",
@@ -59,6 +59,7 @@ public static class ReleaseChecks
                 );
         }
         Each("shared", manifest.Shared ?? [], shared => ReleaseRules.Folder(shared) ?? Shared(manifest, shared), Check);
+        Each("scratch", manifest.Scratch ?? [], scratch => ReleaseRules.Folder(scratch) ?? Scratch(manifest, scratch), Check);
         if (manifest.Memory is { } memory)
             Check("memory", ReleaseRules.Memory(memory, manifest.Isolation, out _));
         faults.AddRange(ProcessFields.Find(manifest));
@@ -84,6 +85,19 @@ public static class ReleaseChecks
         IEnumerable<string> others = manifest.State.Concat(manifest.Shared!.Except([folder]));
         if (others.FirstOrDefault(other => ReleaseRules.Covers(folder, other) || ReleaseRules.Covers(other, folder)) is { } own)
             return $"'{folder}' overlaps '{own}'. Keep one of them.";
+        return manifest.CanMount(folder) ? null : $"'{folder}' is inside the tree, which has no such folder. Create it.";
+    }
+
+    private static string? Scratch(ReleaseManifest manifest, string folder)
+    {
+        if (ReleaseRules.Covers(folder, manifest.Path))
+            return $"'{folder}' would hide the tree at '{manifest.Path}'. Choose another folder.";
+        if (manifest.State.Any(state => ReleaseRules.Covers(folder, state)) || manifest.Shared?.Contains(folder) == true)
+            return $"'{folder}' would hide a state folder. Keep one of them.";
+        if (ReleaseRules.Covers("/run/vm", folder))
+            return $"'{folder}' is reserved for the guest's agent. Choose another folder.";
+        if (manifest.Isolation == Isolation.Uml && folder.Split('/') is [_, "run" or "tmp", ..])
+            return $"'{folder}' is in a folder that a 'uml' guest creates itself. Let the application create it.";
         return manifest.CanMount(folder) ? null : $"'{folder}' is inside the tree, which has no such folder. Create it.";
     }
 

@@ -29,7 +29,8 @@ public sealed record ReleaseManifest
     /// <see cref="Start"/>, it is the release's only program.</summary>
     public IReadOnlyList<string>? Worker { get; init; }
 
-    /// <summary>The user that runs the application, a user of the node and of its guests; <c>root</c> when absent.</summary>
+    /// <summary>The user that runs the application, a user of the node, or <see cref="ApplicationUser.Marker"/>;
+    /// <c>root</c> when absent.</summary>
     [AllowNull]
     public string User
     {
@@ -105,6 +106,10 @@ public sealed record ReleaseManifest
     /// <summary>Absolute paths of folders in the guest that all versions on a node share; absent for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Shared { get; init; }
+
+    /// <summary>Absolute paths of writable folders in the guest that have no files at each start; absent for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Scratch { get; init; }
 
     /// <summary>The guest's isolation.</summary>
     public Isolation Isolation { get; init; } = Isolation.Namespace;

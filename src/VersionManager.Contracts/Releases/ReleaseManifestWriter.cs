@@ -53,6 +53,7 @@ public static class ReleaseManifestWriter
                 json.WriteBoolean("loopbackClients", true);
             Strings(json, "state", manifest.State);
             Strings(json, "shared", manifest.Shared);
+            Strings(json, "scratch", manifest.Scratch);
             json.WriteString("isolation", manifest.Isolation == Isolation.Uml ? "uml" : "namespace");
             if (manifest.Memory is { } memory)
                 json.WriteString("memory", memory);

@@ -20,6 +20,20 @@ public static class ReleaseTraits
         || TreeIndex.FoldersOf(release).Contains(inner)
         || release.Links.Any(link => ReleaseRules.Covers(link.Path, inner));
 
+    /// <summary>A guest's path, and the tree's folders in it. Outer ones come first.</summary>
+    public static IEnumerable<string> FoldersAt(this ReleaseManifest release, string path) =>
+        TreeIndex
+            .FoldersOf(release)
+            .Select(folder => $"{release.Path}/{folder}")
+            .Where(folder => ReleaseRules.Covers(path, folder))
+            .Union([path])
+            .Order(StringComparer.Ordinal);
+
+    /// <summary>Whether a path in the tree is below a scratch folder, where the guest does not see it.</summary>
+    public static bool IsInScratch(this ReleaseManifest release, string path) =>
+        release.Scratch?.Any(folder => $"{release.Path}/{path}".StartsWith(folder + "/", StringComparison.Ordinal)) == true
+        && release.Shared?.Any(folder => ReleaseRules.Covers(folder, $"{release.Path}/{path}")) != true;
+
     /// <summary>Whether it has neither ports nor a gateway, so that moving clients takes no work from it.</summary>
     public static bool HasNoClients(this ReleaseManifest release) => release is { Ports.Count: 0, Gateway: null };
 

@@ -14,6 +14,7 @@ internal sealed class ReleaseMaker(ReleaseRequest request, string folder, Cancel
 
     public required Action<string, double?> Progress { get; init; }
     public required Action<string> Warn { get; init; }
+    public Action<string>? Note { get; init; }
     public required Action<string> Verbose { get; init; }
 
     /// <summary>Writes the release.</summary>
@@ -39,6 +40,9 @@ internal sealed class ReleaseMaker(ReleaseRequest request, string folder, Cancel
             Signer = request.SigningKey is null ? null : new(request.SigningKey),
             Progress = (done, total) => Progress("Hashing files", total == 0 ? null : (double)done / total),
             Warn = Warn,
+            Note = Note,
+            Settings = request.Settings,
+            Original = request.Original,
         }.Build(ManifestOf(recipe), cancellation);
 
     private ReleaseManifest ManifestOf(Recipe? recipe)
@@ -48,6 +52,7 @@ internal sealed class ReleaseMaker(ReleaseRequest request, string folder, Cancel
             : request.Manifest(recipe?.Defaults);
         if (request.SharedState == true && manifest.State.Count > 0)
             manifest = ShareState(manifest);
+        manifest = WithScratch(manifest);
         if (request.PrefersMigrationOnce && manifest.CanMigrateOnce())
             return manifest with { Migration = (manifest.Migration ?? new()) with { Start = MigrationStart.Once } };
         if (request.PrefersMigrationOnce)
@@ -64,7 +69,7 @@ internal sealed class ReleaseMaker(ReleaseRequest request, string folder, Cancel
             throw new ReleaseFormatException([
                 new("shared", "does not suit a cutover, which copies each version's own data. Leave out -SharedState."),
             ]);
-        string[] state = [.. manifest.State.Select(Absolute).Distinct()];
+        string[] state = [.. manifest.State.Select(path => Absolute(manifest, path)).Distinct()];
         if (state.Select(ReleaseRules.Folder).OfType<string>().FirstOrDefault() is { } fault)
             throw new ReleaseFormatException([new("state", fault)]);
         return manifest with
@@ -72,13 +77,29 @@ internal sealed class ReleaseMaker(ReleaseRequest request, string folder, Cancel
             State = [],
             Shared = [.. state.Where(path => !state.Any(outer => outer != path && ReleaseRules.Covers(outer, path)))],
         };
+    }
 
-        // The application names its upload folder relative to where it runs.
-        string Absolute(string path)
+    private ReleaseManifest WithScratch(ReleaseManifest manifest)
+    {
+        string[] scratch = [.. request.Scratch?.Select(path => Absolute(manifest, path)).Distinct() ?? []];
+        if (scratch.Select(ReleaseRules.Folder).OfType<string>().FirstOrDefault() is { } fault)
+            throw new ReleaseFormatException([new("scratch", fault)]);
+        if (request is { Scratch: null, Recipe: null, Image: null } && manifest.Usr is null)
         {
-            string folder = (path.StartsWith("./", StringComparison.Ordinal) ? path[2..] : path).TrimEnd('/');
-            return path.StartsWith('/') ? folder : $"{(manifest.WorkingFolder ?? manifest.Path).TrimEnd('/')}/{folder}";
+            scratch = [.. DefaultScratch.Find(request.Original ?? folder, manifest)];
+            if (scratch.Length > 0)
+                Note?.Invoke(
+                    $"Scratch folders, which are empty at each start: {string.Join(", ", scratch)}. Change them with -Scratch."
+                );
         }
+        return manifest with { Scratch = scratch is [] ? null : scratch };
+    }
+
+    // The application names its folders relative to where it runs.
+    private static string Absolute(ReleaseManifest manifest, string path)
+    {
+        string folder = (path.StartsWith("./", StringComparison.Ordinal) ? path[2..] : path).TrimEnd('/');
+        return path.StartsWith('/') ? folder : $"{(manifest.WorkingFolder ?? manifest.Path).TrimEnd('/')}/{folder}";
     }
 
     private ReleaseManifest ManifestOfImage(string image, Recipe? recipe)

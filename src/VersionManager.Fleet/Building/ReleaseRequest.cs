@@ -27,6 +27,7 @@ internal sealed record ReleaseRequest
     public ManagedPort[]? Port { get; init; }
     public ManagedPort[]? HostPort { get; init; }
     public string[]? State { get; init; }
+    public string[]? Scratch { get; init; }
     public Isolation Isolation { get; init; }
     public string? Memory { get; init; }
     public double? Cpus { get; init; }
@@ -65,6 +66,12 @@ internal sealed record ReleaseRequest
     /// <summary>Whether the migrate hook runs once if the release allows it. An image's volumes can rule that out.</summary>
     public bool PrefersMigrationOnce { get; init; }
 
+    /// <inheritdoc cref="ReleaseBuilder.Settings"/>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
+    /// <inheritdoc cref="ReleaseBuilder.Original"/>
+    public string? Original { get; init; }
+
     // A start script of the user's own, and MySQL's accounts, may admit local clients by their other address.
     private bool StartsByRecipe =>
         Start is not { Length: > 0 }
@@ -87,7 +94,8 @@ internal sealed record ReleaseRequest
             Predecessor = Predecessor,
             Start = Start is { Length: > 0 } ? Start : defaults?.Start ?? StartWithoutRecipe(),
             Worker = Worker,
-            User = User ?? defaults?.User,
+            // Root sees no file of the host in an archive's root, whose start scripts often need it.
+            User = User ?? defaults?.User ?? (Root is null ? ApplicationUser.Marker : "root"),
             Environment = Variables(defaults?.Environment),
             Path = GuestPath,
             WorkingFolder = WorkingFolder ?? defaults?.WorkingFolder,

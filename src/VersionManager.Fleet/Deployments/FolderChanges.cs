@@ -179,6 +179,7 @@ internal sealed class FolderChanges(DesiredState file)
 
     private IEnumerable<string> Dropped(NodeState node) =>
         from folder in node.Folders
+        where file.Release.Scratch?.Contains(folder.GuestPath) != true
         where !Shared.Contains(folder.GuestPath) && !file.Folders.ContainsKey(folder.GuestPath ?? "")
         where
             folder.Kind == FolderKind.State

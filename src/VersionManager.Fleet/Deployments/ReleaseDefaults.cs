@@ -27,13 +27,17 @@ internal static class ReleaseDefaults
     {
         bool choosesMigration = request is { MigrationStart: null, Hooks.Migrate: not null };
         bool choosesState = request.SharedState is null && request is { Image: not null } or { State: [_, ..] };
-        if (
-            (request.Strategy ?? (request.Recipe is null ? request.DefaultStrategy : null)) != ReleaseStrategy.Single
-            || !(choosesMigration || choosesState)
-        )
+        bool chooses =
+            (request.Strategy ?? (request.Recipe is null ? request.DefaultStrategy : null)) == ReleaseStrategy.Single
+            && (choosesMigration || choosesState);
+        if (!chooses && request is { Recipe: not null } or { Image: not null })
             return request;
         var survey = await work.AskAsync(nodes, (node, timeout) => AskAsync(node, request, timeout)).ConfigureAwait(false);
         ReleaseManifest[] deployed = [.. survey.Responses.Select(response => response.Value.Deployed).OfType<ReleaseManifest>()];
+        if (deployed is [var same, ..] && request is { Recipe: null, Image: null })
+            request = KeepDefaults(request, same);
+        if (!chooses)
+            return request;
         // With an older daemon, FolderChanges refuses the version that would lack the files.
         if (
             choosesState
@@ -63,6 +67,14 @@ internal static class ReleaseDefaults
         );
         return request;
     }
+
+    /// <summary>Keeps the defaults with which a deployed version was made, so that making it again changes nothing.</summary>
+    internal static ReleaseRequest KeepDefaults(ReleaseRequest request, ReleaseManifest deployed) =>
+        request with
+        {
+            User = request.User ?? (deployed.User == "root" ? "root" : null),
+            Scratch = request.Scratch ?? (deployed.Scratch is null ? [] : null),
+        };
 
     /// <summary>The default of SharedState. It is false where the migrate hook is probably meant to copy the state, and
     /// null where only the operator can tell.</summary>

@@ -88,7 +88,7 @@ internal sealed class HandoverSurvey(VmNode node, HandoverRequest request, Cance
         {
             Ports = [.. manifest.Ports, .. manifest.Gateway?.Ports ?? []],
             Environment = manifest.Environment,
-            User = manifest.User,
+            User = manifest.UserName(),
             StopTimeoutSeconds = (int?)manifest.StopTimeoutSeconds,
             Folders =
             [

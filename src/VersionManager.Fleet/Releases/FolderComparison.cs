@@ -24,6 +24,7 @@ internal static class FolderComparison
         HashSet<string> listed = [.. TreeIndex.PathsOf(manifest), .. TreeIndex.FoldersOf(manifest)];
         IEnumerable<string> unlisted = FolderScan
             .Entries(release.Path, exclude)
+            .Where(entry => !manifest.IsInScratch(entry.Path))
             .SelectMany(entry => TreeIndex.ParentsOf(entry.Path).Append(entry.Path).SkipWhile(listed.Contains).Take(1));
         foreach (string path in unlisted.Distinct())
             yield return Finding.Warning($"'{path}' is not in release.json and will not be published.");

@@ -11,9 +11,12 @@ internal static class FolderScan
     private static readonly string UnknownDigest = new('0', 64);
 
     /// <summary>The files, links and empty folders that neither <paramref name="exclude"/> nor an ignore file excludes.</summary>
+    /// <param name="folder">The folder.</param>
+    /// <param name="exclude">Patterns.</param>
+    /// <param name="leftOut">Gets the paths of the <see cref="LocalFiles"/> that no pattern names.</param>
     /// <exception cref="ReleaseException">A pattern is invalid.</exception>
-    public static IEnumerable<LocalEntry> Entries(string folder, IEnumerable<string> exclude) =>
-        Entries(new DirectoryInfo(folder), "", IgnoreRules.Of(folder, exclude));
+    public static IEnumerable<LocalEntry> Entries(string folder, IEnumerable<string> exclude, List<string>? leftOut = null) =>
+        Entries(new DirectoryInfo(folder), "", IgnoreRules.Of(folder, exclude), leftOut);
 
     /// <summary>Adds entries to a manifest. The files' digests are placeholders.</summary>
     /// <exception cref="ReleaseException">An entry cannot be part of a release, or there are too many.</exception>
@@ -43,7 +46,7 @@ internal static class FolderScan
     public static ReleaseException SpecialFile(LocalEntry entry) =>
         Unsupported(entry, $"is a socket, named pipe or device. Remove it, or {HowToExclude}.");
 
-    private static IEnumerable<LocalEntry> Entries(DirectoryInfo folder, string prefix, IgnoreRules rules)
+    private static IEnumerable<LocalEntry> Entries(DirectoryInfo folder, string prefix, IgnoreRules rules, List<string>? leftOut)
     {
         rules = rules.Enter(folder.FullName, prefix.AsSpan().Count('/'));
         foreach (FileSystemInfo info in folder.EnumerateFileSystemInfos().OrderBy(info => info.Name, StringComparer.Ordinal))
@@ -53,8 +56,13 @@ internal static class FolderScan
                 continue;
             if (info.Name == IgnoreRules.FileName || rules.Excludes(entry))
                 continue;
+            if (LocalFiles.KindOf(entry) is { } kind && !rules.Names(entry, kind))
+            {
+                leftOut?.Add(entry.Path);
+                continue;
+            }
             IEnumerable<LocalEntry> content =
-                entry.IsFolder && !HasInvalidName(entry) ? Entries((DirectoryInfo)info, entry.Path + "/", rules) : [];
+                entry.IsFolder && !HasInvalidName(entry) ? Entries((DirectoryInfo)info, entry.Path + "/", rules, leftOut) : [];
             foreach (LocalEntry inner in content.DefaultIfEmpty(entry))
                 yield return inner;
         }

@@ -38,13 +38,16 @@ internal sealed class IgnoreRules
         }
     }
 
-    public bool Excludes(LocalEntry entry)
+    public bool Excludes(LocalEntry entry) => Matches(entry).FirstOrDefault() is { Pattern.IsNegated: false };
+
+    /// <summary>Whether a pattern with this text includes the entry. <c>!src/**</c> does not ask for <c>src/.env</c>.</summary>
+    public bool Names(LocalEntry entry, string text) =>
+        Matches(entry).Any(rule => rule.Pattern.IsNegated && rule.Line.Contains(text, StringComparison.Ordinal));
+
+    private IEnumerable<Rule> Matches(LocalEntry entry)
     {
         string[] path = entry.Path.Split('/');
-        Rule? match = _parameters
-            .Concat(_files)
-            .FirstOrDefault(rule => rule.Pattern.Matches(path.AsSpan(rule.Depth), entry.IsFolder));
-        return match is { Pattern.IsNegated: false };
+        return _parameters.Concat(_files).Where(rule => rule.Pattern.Matches(path.AsSpan(rule.Depth), entry.IsFolder));
     }
 
     // Tab completion and Get-ChildItem produce paths such as .\logs\ and /home/me/shop/logs.
@@ -72,9 +75,9 @@ internal sealed class IgnoreRules
                 if (line.Contains('\uFFFD') && !line.StartsWith('#'))
                     throw new FormatException("is not valid Unicode. Save the file as UTF-8.");
                 if (IgnorePattern.Parse(line) is { } pattern)
-                    rules.Push(new Rule(pattern, depth));
+                    rules.Push(new Rule(pattern, depth, line));
                 if (IgnorePattern.ParseAsPath(line) is { } alternative)
-                    rules.Push(new Rule(alternative, depth));
+                    rules.Push(new Rule(alternative, depth, line));
             }
             catch (FormatException error)
             {
@@ -89,5 +92,5 @@ internal sealed class IgnoreRules
         return [.. rules];
     }
 
-    private sealed record Rule(IgnorePattern Pattern, int Depth);
+    private sealed record Rule(IgnorePattern Pattern, int Depth, string Line);
 }

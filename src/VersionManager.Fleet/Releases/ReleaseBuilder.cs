@@ -22,6 +22,15 @@ internal sealed class ReleaseBuilder(string folder)
     /// <summary>Gets each warning, before anything is written.</summary>
     public Action<string>? Warn { get; init; }
 
+    /// <summary>Is told which repositories and <c>.env</c> files were left out.</summary>
+    public Action<string>? Note { get; init; }
+
+    /// <summary>The names of the settings and secrets that the nodes get with the release.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
+    /// <summary>The folder of which this one is a copy without its excluded files; null if it is no copy.</summary>
+    public string? Original { get; init; }
+
     /// <summary>Makes the release.</summary>
     /// <param name="manifest">The manifest without its files.</param>
     /// <param name="cancellation">Cancels; nothing is written then.</param>
@@ -36,8 +45,22 @@ internal sealed class ReleaseBuilder(string folder)
             );
         string target = TargetIn(folder, Overwrite);
         // Hashing can take minutes, so everything that can be refused is checked first.
-        manifest = FolderScan.AddTo(manifest, FolderScan.Entries(folder, Exclude), cancellation);
-        manifest = WithMountPoints(manifest);
+        List<string> leftOut = [];
+        IEnumerable<LocalEntry> entries = FolderScan.Entries(Original ?? folder, Exclude, leftOut);
+        // The copy lacks the ignore files, and what they have not named.
+        if (Original is not null)
+        {
+            _ = entries.Count();
+            entries = FolderScan.Entries(folder, [.. LocalFiles.All, .. Exclude]);
+        }
+        manifest = WithMountPoints(WithoutScratchFiles(manifest, entries, cancellation));
+        Report(
+            [.. LocalFiles.FindMissingValues(Original ?? folder, manifest, leftOut, Settings)],
+            ReleaseErrorKind.InvalidRelease,
+            folder
+        );
+        if (LocalFiles.Describe(leftOut) is { } note)
+            (Note ?? Warn)?.Invoke(TerminalText.EscapeLine(note));
         // Before the format's rules, which would only say that such a program is missing.
         Report([.. CommandChecks.Find(manifest)], ReleaseErrorKind.InvalidRelease, target);
         manifest = Validate(manifest, target);
@@ -70,16 +93,40 @@ internal sealed class ReleaseBuilder(string folder)
             );
     }
 
+    // Of a scratch folder, only the subfolders matter. Those further down are a cache's, and differ from one build to the next.
+    private static ReleaseManifest WithoutScratchFiles(
+        ReleaseManifest manifest,
+        IEnumerable<LocalEntry> entries,
+        CancellationToken cancellation
+    )
+    {
+        SortedSet<string> subfolders = new(StringComparer.Ordinal);
+        ReleaseManifest listed = FolderScan.AddTo(manifest, entries.Where(IsShipped), cancellation);
+        return listed with { EmptyFolders = [.. listed.EmptyFolders, .. subfolders.Except(TreeIndex.FoldersOf(listed))] };
+
+        bool IsShipped(LocalEntry entry)
+        {
+            if (!manifest.IsInScratch(entry.Path))
+                return true;
+            IEnumerable<string> folders = TreeIndex.ParentsOf(entry.IsFolder ? entry.Path + "/" : entry.Path);
+            subfolders.UnionWith(folders.Where(manifest.IsInScratch).Take(1));
+            return false;
+        }
+    }
+
     // A checkout lacks the folder for uploads, because Git stores no empty folders.
     private static ReleaseManifest WithMountPoints(ReleaseManifest manifest)
     {
         string[] missing =
         [
-            .. (manifest.Shared ?? []).Where(path => !manifest.CanMount(path)).Select(path => manifest.PathInTree(path)!),
+            .. (manifest.Shared ?? [])
+                .Union(manifest.Scratch ?? [])
+                .Where(path => !manifest.CanMount(path))
+                .Select(path => manifest.PathInTree(path)!),
         ];
         return manifest with
         {
-            EmptyFolders = [.. manifest.EmptyFolders.Except(missing.SelectMany(TreeIndex.ParentsOf)), .. missing],
+            EmptyFolders = [.. manifest.EmptyFolders.Concat(missing).Except(missing.SelectMany(TreeIndex.ParentsOf))],
         };
     }
 

@@ -98,7 +98,11 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             capabilities.Require(Capability.ReleaseReadOnlyRoot, "'readOnlyRoot' in release.json");
         if (release.Manifest.Cpus is not null || release.Manifest.StopSignal is not null)
             capabilities.Require(Capability.ReleaseProcess, "'cpus' and 'stopSignal' in release.json");
-        if (!ReleaseRules.IsPlainUser(release.Manifest.User))
+        if (release.Manifest.Scratch is [var scratch, ..])
+            capabilities.Require(Capability.ReleaseScratch, $"scratch folders, such as {scratch}");
+        if (release.Manifest.HasOwnUser())
+            capabilities.Require(Capability.ApplicationUser, "a user for each application, which a release without -User has");
+        else if (!ReleaseRules.IsPlainUser(release.Manifest.User))
             capabilities.Require(Capability.ReleaseProcess, $"the user '{release.Manifest.User}' in release.json");
         if (release.Manifest.Environment.Keys.FirstOrDefault(name => !ReleaseRules.IsShellName(name)) is { } variable)
             capabilities.Require(Capability.ReleaseProcess, $"the variable name '{variable}' in release.json");

@@ -43,13 +43,14 @@ internal static class UmlBoot
         Folder("/dev/pts", "devpts", MountFlags.NoSetUser | MountFlags.NoExecute, "newinstance,ptmxmode=0666,mode=0620,gid=5");
         // In the guest's own memory, and not by hostfs: there a file belongs to the user that runs the kernel, whoever makes it.
         ProcessCalls.Mount("tmpfs", "/tmp", "tmpfs", data, "mode=1777");
-        ProcessCalls.Mount("tmpfs", "/run", "tmpfs", data, "mode=755");
+        ProcessCalls.Mount("tmpfs", "/run", "tmpfs", data, "mode=1777");
         Folder(GuestLayout.Folder, "hostfs", MountFlags.None, GuestLayout.Folder);
 
         string[] address = Environment.GetEnvironmentVariable(AddressVariable)!.Split('/');
         IPAddress host = IPAddress.Parse(address[0]);
         int prefix = int.Parse(address[1], CultureInfo.InvariantCulture);
         int mtu = int.Parse(Environment.GetEnvironmentVariable(MtuVariable)!, CultureInfo.InvariantCulture);
+        File.WriteAllText("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
         InterfaceCalls.BringUp("lo");
         InterfaceCalls.Rename(KernelInterface, Interface);
         InterfaceCalls.Address(Interface, host, prefix, mtu);

@@ -100,7 +100,7 @@ public static class GuestApi
             Start = guest.Spec.Manifest.Start,
             Worker = guest.Spec.Manifest.Worker,
             IsWorkerOnly = guest.Spec.Manifest.IsWorkerOnly(),
-            User = guest.Spec.Manifest.User,
+            User = guest.Spec.Manifest.UserName(),
             Environment = GuestLayout.Environment(guest),
             ObservedMilliseconds = (int)guest.Folders.Options.ObservedStart.TotalMilliseconds,
             OpenFiles = guest.Folders.Options.OpenFiles,

@@ -2,6 +2,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Users;
 
 namespace VersionManager.Guests.Launch;
@@ -36,7 +37,7 @@ internal static class GuestLayout
     public const string Layers = Folder + "/private/layers";
 
     /// <summary>What the guest sees besides its root.</summary>
-    public static IReadOnlyList<LaunchBind> Binds(Guest guest)
+    public static IReadOnlyList<LaunchBind> Binds(Guest guest, HostUser user)
     {
         GuestOptions options = guest.Folders.Options;
         ReleaseManifest manifest = guest.Spec.Manifest;
@@ -48,9 +49,13 @@ internal static class GuestLayout
             new(AgentFile.PathOf(options), WellKnown.DaemonPath, ReadOnly: true),
             .. AgentProgram.Needs(manifest),
             // With the slash, a daemon that has lost its records does not adopt another kind of guest as the real version.
-            new(guest.Spec.ReleaseTree + (isVersion ? "" : "/"), manifest.Path, ReadOnly: true),
+            new(guest.Spec.ReleaseTree + (isVersion ? "" : "/"), manifest.Path, ReadOnly: true)
+            {
+                AsOwner = guest.Spec.HasPrivateFiles,
+            },
             .. PoolerFolder.Binds(guest),
         ];
+        uint ownId = ApplicationUser.Of(manifest.Application).Id;
         // The folder of all versions: so a migration can also read a version that came to the node after this guest.
         if (isVersion)
         {
@@ -61,13 +66,32 @@ internal static class GuestLayout
                 // A switch may rename the other version's folder while this guest runs.
                 where manifest.Strategy == ReleaseStrategy.Cutover || other.Storage.Folders.Any(state => state.IsLinked)
                 from bind in HostFolders.Views(options, other.Key, $"{Placed}/{other.Key.Version}")
+                select ForUser(bind)
+            );
+            binds.AddRange(
+                from other in VersionStorage.FindAll(Path.Combine(options.DataFolder, "guests"))
+                where other.Key.Application == guest.Application && other.Storage.Folders.All(state => !state.IsLinked)
+                from bind in HostFolders.Views(options, other.Key, $"{Versions}/{other.Key.Version}/state").Select(ForUser)
+                where bind.AsOwner
                 select bind
             );
         }
-        binds.AddRange(HostFolders.Binds(guest));
+        binds.AddRange(HostFolders.Binds(guest).Select(ForUser));
         if (guest.Spec.Predecessor is { } predecessor)
-            binds.AddRange(HostFolders.Views(options, new(predecessor.Application, predecessor.Version), Predecessor));
+            binds.AddRange(
+                HostFolders.Views(options, new(predecessor.Application, predecessor.Version), Predecessor).Select(ForUser)
+            );
         return binds;
+
+        // Between two users that releases name, access stays as the files' modes say.
+        LaunchBind ForUser(LaunchBind bind) =>
+            bind with
+            {
+                AsOwner =
+                    FileStatus.Read(bind.Source, followsLink: true)?.User is { } owner
+                    && owner != user.Id
+                    && (owner == ownId || user.Id == ownId),
+            };
     }
 
     /// <summary>The node's folders that a guest finds empty.</summary>
@@ -76,6 +100,7 @@ internal static class GuestLayout
             .. new[] { guest.Folders.Options.DataFolder, WellKnown.DataFolder, "/etc/vmproxy", guest.Folders.Options.RunFolder }
                 .Concat(guest.Folders.Options.Hidden)
                 .Concat(HostFolders.Hidden(guest.Folders.Options))
+                .Concat(ForeignFolders.Granted(guest.Folders.Options.Grants?.All ?? [], guest.Spec.Manifest.Application))
                 .Concat(HostSecrets.KeyFoldersBeside(guest.Spec.Manifest.User))
                 .Concat(UnitPaths.Hidden(guest))
                 .Select(Path.GetFullPath)
@@ -86,9 +111,10 @@ internal static class GuestLayout
     /// applications than the recipes' may write there, and no mount point can be created in it.</summary>
     public static bool SharesEtc(Guest guest, HostUser user) =>
         guest.Spec.Manifest.Root is null
+        && !guest.Spec.Manifest.HasOwnUser()
         && File.Exists(Path.Combine(guest.Spec.ReleaseTree, HiddenData.RecipeMarker))
         && HostSecrets.AreClosedTo(user, "/")
-        && Binds(guest).All(bind => !ReleaseRules.Covers("/etc", bind.Target) || Path.Exists(bind.Target));
+        && Binds(guest, user).All(bind => !ReleaseRules.Covers("/etc", bind.Target) || Path.Exists(bind.Target));
 
     /// <inheritdoc cref="LaunchPlan.Reserved"/>
     public static IReadOnlyList<string> Reserved(Guest guest) =>

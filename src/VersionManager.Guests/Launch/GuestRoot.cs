@@ -1,5 +1,6 @@
 using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
+using VersionManager.Kernel.Users;
 
 namespace VersionManager.Guests.Launch;
 
@@ -22,10 +23,12 @@ internal sealed class GuestRoot
     // The visible mounts whose changes are lost with the guest, apart from its temporary folders.
     private readonly List<string> _volatile = [];
     private readonly List<(string Target, LaunchBind Bind)> _binds = [];
+    private readonly IReadOnlyList<uint> _identity;
     private int _overlays;
 
-    private GuestRoot(string mountPoint)
+    private GuestRoot(string mountPoint, IReadOnlyList<uint> identity)
     {
+        _identity = identity;
         _layers = Path.Combine(mountPoint, "layers");
         Location = Path.Combine(mountPoint, "root");
     }
@@ -41,7 +44,7 @@ internal sealed class GuestRoot
         IReadOnlyList<HostMount> hostMounts = plan.Root is null ? HostMount.ReadAll() : [];
         // An overlay's upper layer must not lie in its lower layer, which is the node's whole root: so it lies in memory.
         ProcessCalls.Mount("tmpfs", plan.MountPoint, "tmpfs", MountFlags.None, "mode=755,size=" + plan.Scratch);
-        var root = new GuestRoot(plan.MountPoint);
+        var root = new GuestRoot(plan.MountPoint, plan.Identity);
         Directory.CreateDirectory(root._layers);
         Directory.CreateDirectory(root.Location);
         root.Overlay(plan.Root ?? "/", root.Location);
@@ -60,7 +63,8 @@ internal sealed class GuestRoot
         {
             if (!plan.SharesEtc)
                 HostSecrets.RemoveFrom(root.Location);
-            root.Own("/run", Readable);
+            // Servers keep their pid files and sockets there.
+            root.Own("/run", plan.UserOf is null ? Readable : Temporary);
             root.Own("/tmp", Temporary);
         }
         else
@@ -71,6 +75,8 @@ internal sealed class GuestRoot
             root.Reserve(reserved, plan);
         foreach (string hidden in plan.Hidden)
             root.Hide(hidden);
+        if (plan.UserOf is not null)
+            RootAccounts.Add(root.Location, plan.UserOf);
         foreach (LaunchBind bind in plan.Binds)
             root.Bind(bind);
         root.ExposeLayers();
@@ -294,7 +300,34 @@ internal sealed class GuestRoot
         using FolderHandle? opened = real is null
             ? null
             : FolderHandle.Find(real) ?? throw new IOException($"A part of {real} has become a symbolic link.");
-        BindOver(opened?.PathOf(".") ?? bind.Source, target, bind.ReadOnly);
+        string source = opened?.PathOf(".") ?? bind.Source;
+        if (bind.AsOwner && TryBindAsOwner(bind, source, target))
+            Restrict(target, bind.ReadOnly);
+        else
+            BindOver(source, target, bind.ReadOnly);
+    }
+
+    private bool TryBindAsOwner(LaunchBind bind, string source, string target)
+    {
+        (uint user, uint group) = (_identity[0], _identity[1]);
+        if (FileStatus.Read(source, followsLink: true) is not { } folder)
+            return false;
+        if (MountCalls.TryBindSwapped(source, target, (folder.User, user), (folder.Group, group)))
+            return true;
+        int granted = (int)folder.Mode >> (_identity.Skip(1).Contains(folder.Group) ? 3 : 0),
+            needed = bind.ReadOnly ? 0b101 : 0b111;
+        // A guest has a view of every version's state, but only that of its predecessor is sure to be read.
+        bool isOptional = IsIn(bind.Target, GuestLayout.Versions) || IsIn(bind.Target, GuestLayout.Placed);
+        if (user == 0 || isOptional || File.Exists(source) || (granted & needed) == needed || AccessLists.Exists(source))
+            return false;
+        // Root's versions and services lose no access by that.
+        if (folder.User == 0 && !bind.ReadOnly && FolderTree.TryGiveRootsFiles(source, user))
+            return false;
+        throw new IOException(
+            $"The release's user cannot use {bind.Source}, and this kernel or file system cannot mount it with another owner. "
+                + $"Make the release with -User {HostUser.NameOf(folder.User)}, or run on the node: "
+                + $"chown -R {user}:{group} '{bind.Source}/'"
+        );
     }
 
     // Through an overlay the guest sees edits of the node's file until it writes to it, as entrypoint scripts do.
@@ -349,8 +382,13 @@ internal sealed class GuestRoot
 
     private void BindOver(string source, string target, bool readOnly)
     {
-        _volatile.RemoveAll(mount => IsIn(mount, target));
         ProcessCalls.Mount(source, target, null, MountFlags.Bind, null);
+        Restrict(target, readOnly);
+    }
+
+    private void Restrict(string target, bool readOnly)
+    {
+        _volatile.RemoveAll(mount => IsIn(mount, target));
         const MountFlags data = MountFlags.Bind | MountFlags.Remount | MountFlags.NoSetUser | MountFlags.NoDevices;
         ProcessCalls.Mount(null, target, null, readOnly ? data | MountFlags.ReadOnly : data, null);
     }

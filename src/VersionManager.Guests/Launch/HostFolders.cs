@@ -132,7 +132,7 @@ internal static class HostFolders
     public static string SocketOf(string runFolder, int slot, GrantedPath grant) =>
         Path.Combine(GuestFolders.SocketsOf(runFolder, slot), SocketFolderName(grant), Path.GetFileName(grant.GuestPath));
 
-    /// <summary>The guest's own state folders, its shared folders and its sockets' folders, outer ones first.</summary>
+    /// <summary>The guest's own state folders, its shared, scratch and socket folders, outer ones first.</summary>
     public static IEnumerable<LaunchBind> Binds(Guest guest)
     {
         VersionStorage storage = guest.Folders.Storage;
@@ -148,12 +148,15 @@ internal static class HostFolders
         ];
         IEnumerable<LaunchBind> granted = GrantsOf(guest, FolderKind.Shared)
             .Where(grant => !grant.IsPending)
+            // An earlier version may have shared the folder that is now scratch.
+            .Where(grant => !grant.IsAutomatic || guest.Spec.Manifest.Scratch?.Contains(grant.GuestPath) != true)
             .Select(grant => new LaunchBind(grant.HostPath, grant.GuestPath, grant.ReadOnly || guest.Spec.Shadow is not null)
             {
                 IsOperators = true,
             })
-            .Concat(SocketBinds(guest))
-            .OrderBy(bind => bind.Target.Length);
+            .Concat(SocketBinds(guest));
+        // Of two mounts at one path, the guest sees the later one: the operator's.
+        granted = ScratchFolders.Binds(guest).Concat(granted).OrderBy(bind => bind.Target.Length);
         // Otherwise the release's order stays: if it lists the inner folder first, its data is in the outer one.
         bool sorts = states.Any(bind => bind.IsOperators);
         return states.OrderBy(bind => sorts ? bind.Target.Length : 0).Concat(granted).SelectMany(WithSubmounts);

@@ -14,6 +14,11 @@ internal sealed record LaunchBind(string Source, string Target, bool ReadOnly)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOperators { get; init; }
 
+    /// <summary>Whether the guest's user takes the place of the folder's owner. On the disk, the files stay that owner's, so
+    /// versions with different users can share them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AsOwner { get; init; }
+
     /// <summary>Where the source's links lead, if a service's account may be able to replace that folder.</summary>
     public string? RealSource { get; init; }
 }
@@ -40,6 +45,9 @@ internal sealed record LaunchPlan
     /// <summary>Whether <c>/etc</c> is the node's own, read-only. An overlay may keep showing a file that was replaced.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SharesEtc { get; init; }
+
+    /// <summary>The application whose own user is added to the root; null for none.</summary>
+    public string? UserOf { get; init; }
 
     /// <summary>Folders of the node that the guest finds empty.</summary>
     public required IReadOnlyList<string> Hidden { get; init; }
@@ -75,7 +83,8 @@ internal sealed record LaunchPlan
     /// processes.</summary>
     public bool IsKernel { get; init; }
 
-    /// <summary>As whom <see cref="Program"/> runs where it enters the root: user, group, further groups.</summary>
+    /// <summary>As whom the application runs, and <see cref="Program"/> if it enters the root: user, group, further
+    /// groups.</summary>
     public IReadOnlyList<uint> Identity { get; init; } = [0, 0];
 
     /// <summary>The private address whose old flows the kernel shall forget before the guest runs.</summary>

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Files;
@@ -58,8 +59,10 @@ internal static class ReleaseRoot
 
     /// <summary>The user that runs the release: of its own root if it has one, and else of the node.</summary>
     /// <exception cref="GuestException">There is no such user.</exception>
-    public static HostUser RequireUser(GuestSpec spec)
+    public static HostUser RequireUser(GuestSpec spec, GuestOptions options)
     {
+        if (spec.Manifest.HasOwnUser())
+            return RequireOwnUser(spec.Manifest.Application, options);
         string name = spec.Manifest.User;
         if (RootAccounts.Find(FolderOf(spec) ?? "/", name) is { } user)
             return new HostUser(user.Name ?? name, user.Id, user.Group, user.Home, user.Groups);
@@ -69,6 +72,24 @@ internal static class ReleaseRoot
                 ? $"'user' is '{name}', and this node has no such user. Create it on the node, or name another in release.json."
                 : $"'user' is '{name}', and the release's root has no such user. Name one of its /etc/passwd in release.json."
         );
+    }
+
+    private static HostUser RequireOwnUser(string application, GuestOptions options)
+    {
+        GuestAccount own = ApplicationUser.Of(application);
+        string guests = Path.Combine(options.DataFolder, "guests");
+        string? other = (Directory.Exists(guests) ? Directory.GetDirectories(guests) : [])
+            .Select(folder => ApplicationUser.Of(Path.GetFileName(folder)))
+            .Where(user => user.Id == own.Id)
+            .Select(user => user.Name)
+            .Append(RootAccounts.Find("/", FormattableString.Invariant($"{own.Id}"))?.Name ?? own.Name)
+            .FirstOrDefault(name => name != own.Name);
+        return other is null
+            ? new HostUser(own.Name!, own.Id, own.Group, own.Home, own.Groups)
+            : throw new GuestException(
+                ProblemCode.GuestFailed,
+                $"The user {own.Name} would have the id of {other}. Make the release with -User, or rename the application."
+            );
     }
 
     private static string Beside(GuestSpec spec, string name) => Path.Combine(Path.GetDirectoryName(spec.ReleaseTree)!, name);

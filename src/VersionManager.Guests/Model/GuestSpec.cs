@@ -36,6 +36,10 @@ public sealed record GuestSpec(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOneOff { get; init; }
 
+    /// <summary>What <see cref="ApplicationUser.HasPrivateFiles"/> says. A guest's manifest loses its list of files.</summary>
+    [JsonIgnore]
+    public bool HasPrivateFiles { get; } = Manifest.HasOwnUser() && Manifest.HasPrivateFiles();
+
     /// <summary>The application's name, or its <see cref="ShadowName"/>.</summary>
     public string Application => Shadow is null ? Manifest.Application : ShadowName.Of(Manifest.Application);
 

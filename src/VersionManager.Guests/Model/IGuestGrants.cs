@@ -6,6 +6,9 @@ namespace VersionManager.Guests.Model;
 /// <summary>The disks, shared folders and sockets that the node's operator has granted.</summary>
 public interface IGuestGrants
 {
+    /// <summary>The grants have changed.</summary>
+    event Action? Changed;
+
     /// <summary>The grants of all applications.</summary>
     IReadOnlyList<GrantedPath> All { get; }
 

@@ -92,12 +92,15 @@ public sealed class Guest
             : command;
 
     /// <summary>The last lines of the log without secrets, for an error message.</summary>
-    internal string LastOutput() =>
-        LogFile.LastWords(
+    internal string LastOutput()
+    {
+        string output = LogFile.LastWords(
             LogPath,
             tail => Folders.Options.Settings?.RedactTail(Spec.Manifest.Application, tail) ?? tail,
             LogStart
         );
+        return output + AccessHint.For(Spec.Manifest, output);
+    }
 
     /// <summary>Makes or removes something of the guest while nobody else does (<see cref="Gate"/>).</summary>
     internal async Task AloneAsync(Func<Task> work)

@@ -29,6 +29,9 @@ internal sealed record GuestFolders(GuestOptions Options, string Application, Ve
     /// <summary>The folder of the guest's granted sockets, which the host's users can enter. It ends with the guest.</summary>
     public string Sockets => SocketsOf(Options.RunFolder, Slot);
 
+    /// <summary>The folder of the guest's scratch folders. It ends with the guest.</summary>
+    public string Scratch => Path.Combine(Options.DataFolder, "scratch", Slot.ToString(CultureInfo.InvariantCulture));
+
     /// <summary>The guest's standard output and error.</summary>
     public string Log => Path.Combine(Lasting, "log");
 
@@ -98,6 +101,7 @@ internal sealed record GuestFolders(GuestOptions Options, string Application, Ve
     public void DeleteBundle()
     {
         FolderTree.Delete(Sockets);
+        FolderTree.Delete(Scratch);
         if (!Directory.Exists(Bundle))
             return;
         // The mount point goes first, and not recursively: where a root is still mounted on it that fails, and the root is

@@ -18,7 +18,7 @@ BeforeAll {
     function New-Release([hashtable] $With = @{}) {
         $folder = Join-Path $TestDrive (New-Guid)
         $null = New-Item -Path "$folder/content.tar" -Value 'the content' -Force
-        $null = New-AppRelease -Path $folder -Application web -Version '1.0' -Start /bin/true @With
+        $null = New-AppRelease -Path $folder -Application web -Version '1.0' -Start /bin/true -User ($With['User'] ?? 'root') @With
         $folder
     }
 
@@ -63,6 +63,8 @@ Describe 'Daemons of other releases' -Tag Unit {
         @{ Name = 'Clustered'; With = @{ Clustered = $true; HealthHook = '/bin/true' } }
         @{ Name = 'HostPort'; With = @{ HostPort = 'tcp/5432' } }
         @{ Name = 'WorkingFolder'; With = @{ WorkingFolder = '/tmp' } }
+        @{ Name = 'User'; With = @{ User = '@application' } }
+        @{ Name = 'Scratch'; With = @{ Scratch = 'tmp' } }
         @{ Name = 'Root'; With = @{ Root = 'content.tar' } }
     ) {
         $release = New-Release $With

@@ -30,7 +30,7 @@ Describe 'A release folder' -Tag Unit {
         }
 
         It 'warns: <Text>' -ForEach @(
-            @{ Change = 'mkdir .git; touch .git/HEAD .git/config'; Text = "'.git'*-Exclude .git" }
+            @{ Change = 'mkdir .git; touch .git/HEAD; echo "!.git" >.releaseignore'; Text = "'.git'*-Exclude .git" }
             @{ Change = 'ln -s ../shared up'; Text = "'up'*outside the release" }
             @{ Change = 'ln -s "$PWD/data" here'; Text = "'here'*Make it relative" }
             @{ Change = 'printf "true\r\n" >other.sh'; Text = "'other.sh'*CRLF" }

@@ -4,7 +4,7 @@ BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
     $folder = "$TestDrive/release"
-    'app.py', 'my run', 'config/secrets.json', 'config/.env', 'config/app.yml', 'pages/[id].js', '../My App/run' |
+    'app.py', 'my run', 'config/secrets.json', 'config/.ini', 'config/app.yml', 'pages/[id].js', '../My App/run' |
         ForEach-Object { $null = New-Item "$folder/$_" -Value 'x' -Force }
     chmod +x "$folder/my run"
     $release = @{ Path = $folder; Application = 'web'; Version = '1.0'; Force = $true; ErrorAction = 'Stop' }
@@ -14,8 +14,8 @@ Describe 'The exclusion <Pattern>' -Tag Unit -ForEach @(
     @{ Pattern = 'config\secrets.json'; Excluded = 'config/secrets.json' }
     @{ Pattern = 'config\\secrets.json'; Excluded = 'config/secrets.json' }
     @{ Pattern = '.\config\*.json'; Excluded = 'config/secrets.json' }
-    @{ Pattern = '\config\.env'; Excluded = 'config/.env' }
-    @{ Pattern = './config/.env'; Excluded = 'config/.env' }
+    @{ Pattern = '\config\.ini'; Excluded = 'config/.ini' }
+    @{ Pattern = './config/.ini'; Excluded = 'config/.ini' }
     @{ Pattern = '**\*.yml'; Excluded = 'config/app.yml' }
     @{ Pattern = 'secrets\.json'; Excluded = 'config/secrets.json' }
     @{ Pattern = 'pages/\[id\].js'; Excluded = 'pages/[id].js' }

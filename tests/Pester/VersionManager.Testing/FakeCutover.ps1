@@ -78,6 +78,7 @@ function New-FakeNodeInfo {
         residentBytes = 20MB; isolations = @('Namespace')
         capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'host-folders', 'release-clustered',
             'release-loopback-clients', 'release-read-only-root', 'settings', 'signatures', 'single-strategy', 'withdraw',
-            'release-timeouts', 'write-journal', 'copy-only', 'data-comparison', 'follower-rebuild', 'follow-hook'
+            'release-timeouts', 'write-journal', 'copy-only', 'data-comparison', 'follower-rebuild', 'follow-hook',
+            'application-user', 'release-scratch'
     }
 }

@@ -36,7 +36,7 @@ public sealed class GitIgnoredFilesTests : IDisposable
             Version = new Version(1, 0),
             Start = ["/bin/sh", "run"],
         };
-        var builder = new ReleaseBuilder($"{_repository}/web") { Exclude = ["excluded.db"], Warn = warnings.Add };
+        var builder = new ReleaseBuilder($"{_repository}/web") { Exclude = ["excluded.db", "!.env"], Warn = warnings.Add };
 
         builder.Build(manifest, TestContext.Current.CancellationToken);
 

@@ -8,7 +8,7 @@ namespace VersionManager.Fleet.Tests.Releases;
 [SupportedOSPlatform("linux")]
 public sealed class IgnoreRulesTests : IDisposable
 {
-    private static readonly string[] Names = "a,A,ab,ba,a.log,c++,(a),$a,#a,!a,a ,[a],],-,1,.env,a|b,*".Split(',');
+    private static readonly string[] Names = "a,A,ab,ba,a.log,c++,(a),$a,#a,!a,a ,[a],],-,1,.dot,a|b,*".Split(',');
 
     private static readonly string[] Parts =
     [

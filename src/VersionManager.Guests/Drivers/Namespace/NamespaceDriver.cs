@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
@@ -48,7 +49,9 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
             Hidden = guest.Spec.Manifest.Root is null ? GuestLayout.Hidden(guest) : [],
             Reserved = guest.Spec.Manifest.Root is null ? GuestLayout.Reserved(guest) : null,
             Views = GuestFolders.ViewsIn(guest.Folders.Options.RunFolder),
-            Binds = GuestLayout.Binds(guest),
+            Binds = GuestLayout.Binds(guest, user),
+            UserOf = guest.Spec.Manifest.HasOwnUser() ? guest.Spec.Manifest.Application : null,
+            Identity = [user.Id, user.Group, .. user.Groups],
             Log = guest.Folders.Log,
             Shadow = guest.Spec.Shadow,
             UsesHostListeners = guest.Spec.UsesHostListeners,

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Agent;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Links;
@@ -51,7 +52,8 @@ internal sealed class UmlDriver(GuestOptions options, ToolRunner tools) : IGuest
             Hidden = GuestLayout.Hidden(guest),
             Reserved = GuestLayout.Reserved(guest),
             Views = GuestFolders.ViewsIn(guest.Folders.Options.RunFolder),
-            Binds = GuestLayout.Binds(guest),
+            Binds = GuestLayout.Binds(guest, user),
+            UserOf = guest.Spec.Manifest.HasOwnUser() ? guest.Spec.Manifest.Application : null,
             Log = guest.Folders.Log,
             Shadow = guest.Spec.Shadow,
             Program = ToolRunner.Find("linux.uml"),

@@ -67,7 +67,7 @@ Context 'as a single member for local clients' {
         $folder = New-Item "$TestDrive/decoy" -ItemType Directory
         Set-Content "$folder/readme" 'It starts after the member, so it has the higher process id.'
         $null = Set-AppFolder decoy Shared /var/lib/decoy -Node $machine.Name -ErrorAction Stop 3>$null
-        $null = New-AppRelease $folder decoy 1.0 -Start /bin/sh, -c, $decoy -SigningKey $demo.SigningKey |
+        $null = New-AppRelease $folder decoy 1.0 -Start /bin/sh, -c, $decoy -User root -SigningKey $demo.SigningKey |
             Publish-AppVersion -Node $machine.Name | Wait-AppUpgrade -ErrorAction Stop 6>$null
         Wait-Until { Invoke-Host $machine 'pgrep -f "^/var/lib/decoy/etcd" || :' } -Because 'the other guest runs its file'
 
