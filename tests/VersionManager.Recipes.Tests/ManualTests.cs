@@ -1,18 +1,16 @@
-using System.Reflection;
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
+using static VersionManager.Recipes.Tests.Declarations;
 
 namespace VersionManager.Recipes.Tests;
 
 /// <summary>The manual's tables come from the declared rules and options. VM_UPDATE_DOCS=1 rewrites them.</summary>
 public sealed class ManualTests
 {
-    private static readonly string[] Recipes = [.. AllRecipes.List.Select(recipe => recipe.GetType().Namespace!.Split('.')[^1])];
+    public static TheoryData<string> Groups => ["Shared", .. RecipeNames];
 
-    public static TheoryData<string> Groups => ["Shared", .. Recipes];
-
-    public static TheoryData<string> WithOptions => [.. Recipes];
+    public static TheoryData<string> WithOptions => [.. RecipeNames];
 
     [Theory]
     [MemberData(nameof(Groups))]
@@ -54,17 +52,10 @@ public sealed class ManualTests
     [Fact]
     public void Aliases_HaveTheSeverityOfTheirCommonId()
     {
-        ILookup<string, Severity> rules = Recipes.SelectMany(Declared<Rule>).ToLookup(rule => rule.Id, rule => rule.Severity);
+        ILookup<string, Severity> rules = RecipeNames.SelectMany(Declared<Rule>).ToLookup(rule => rule.Id, rule => rule.Severity);
 
         Assert.All(Aliases.CommonIds, pair => Assert.Contains(rules[pair.Key].Single(), rules[pair.Value]));
     }
-
-    private static IEnumerable<T> Declared<T>(string recipe) =>
-        from type in typeof(Option).Assembly.GetTypes().OrderBy(type => type.FullName, StringComparer.Ordinal)
-        where Recipes.Intersect(type.Namespace?.Split('.') ?? []).SingleOrDefault("Shared") == recipe
-        from field in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
-        where field.FieldType == typeof(T)
-        select (T)field.GetValue(null)!;
 
     private static void CheckTable(string page, string header, IEnumerable<string> rows)
     {

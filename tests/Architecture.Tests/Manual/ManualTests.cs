@@ -12,6 +12,7 @@ public sealed class ManualTests
         ["release-format"] = ("docs/release.schema.json", ReleasePage.Blocks),
         ["monitoring"] = ("src/ProxyService/Metrics and module/monitoring", MetricsPage.Blocks),
         ["daemon-messages"] = ("the LoggerMessage attributes", MessagesPage.Blocks),
+        ["findings"] = ("the rules in src", FindingsPage.Blocks),
     };
 
     public static TheoryData<string> Pages => [.. s_pages.Keys];

@@ -1,0 +1,18 @@
+using System.Reflection;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Tests;
+
+/// <summary>The rules and options that the recipes declare as static fields.</summary>
+internal static class Declarations
+{
+    public static readonly string[] RecipeNames = [.. AllRecipes.List.Select(recipe => recipe.GetType().Namespace!.Split('.')[^1])];
+
+    /// <param name="recipe">One of <see cref="RecipeNames"/>, or Shared.</param>
+    public static IEnumerable<T> Declared<T>(string recipe) =>
+        from type in typeof(Option).Assembly.GetTypes().OrderBy(type => type.FullName, StringComparer.Ordinal)
+        where RecipeNames.Intersect(type.Namespace?.Split('.') ?? []).SingleOrDefault("Shared") == recipe
+        from field in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
+        where field.FieldType == typeof(T)
+        select (T)field.GetValue(null)!;
+}
