@@ -24,6 +24,14 @@ public sealed partial class HarmTests
         Assert.Equal([Harm.Loss, Harm.Access, Harm.WrongResult], Harmful.Select(finding => finding.Harm).Distinct().Order());
 
     [Fact]
+    public void Finding_WithoutARule_CannotBecomeAWarning()
+    {
+        Assert.Empty(typeof(Finding).GetConstructors());
+        Assert.Null(typeof(Finding).GetProperty(nameof(Finding.Severity))!.GetSetMethod());
+        Assert.Null(typeof(Finding).GetProperty(nameof(Finding.Harm))!.GetSetMethod());
+    }
+
+    [Fact]
     public void Report_OfAHarm_FailsTheHook() =>
         Assert.All(
             Harmful,

@@ -29,7 +29,7 @@ public static class StateRules
 
     /// <summary>What the release itself accepts, on every node that it spreads to.</summary>
     public static Consent AcceptedBy(ReleaseManifest release) =>
-        Consent.Parse(release.Environment.GetValueOrDefault("ACCEPT_FINDINGS"));
+        Consent.Parse(release.Environment.GetValueOrDefault(Consent.Setting));
 
     /// <summary>The findings on one node.</summary>
     /// <param name="next">The release that is about to start.</param>

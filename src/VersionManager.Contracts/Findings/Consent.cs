@@ -8,6 +8,9 @@ namespace VersionManager.Contracts.Findings;
 /// </summary>
 public sealed partial class Consent
 {
+    /// <summary>The setting, or variable of a release, with the names that hold for every command and automatic cutover.</summary>
+    public const string Setting = "ACCEPT_FINDINGS";
+
     private readonly SortedSet<string> _names;
 
     private Consent(IEnumerable<string> names) => _names = new(names, StringComparer.Ordinal);

@@ -1,11 +1,20 @@
 namespace VersionManager.Contracts.Findings;
 
 /// <summary>The result of a decision. Refusals and warnings come from a <see cref="Rule"/>; notes need no id.</summary>
-/// <param name="Id">The id of its rule.</param>
-/// <param name="Severity">What follows from it, before <see cref="Consent.Judge"/>.</param>
-/// <param name="Message">What was found, and what the operator can do.</param>
-public sealed record Finding(string? Id, Severity Severity, string Message)
+/// <remarks>Only a rule can make a warning, so none lacks a stated harm.</remarks>
+public sealed record Finding
 {
+    internal Finding(string? id, Severity severity, string message) => (Id, Severity, Message) = (id, severity, message);
+
+    /// <summary>The id of its rule.</summary>
+    public string? Id { get; }
+
+    /// <summary>What follows from it.</summary>
+    public Severity Severity { get; internal init; }
+
+    /// <summary>What was found, and what the operator can do.</summary>
+    public string Message { get; init; }
+
     /// <summary>The heading of a plan's line.</summary>
     public PlanTopic Topic { get; init; }
 

@@ -17,7 +17,7 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     public bool ComparesEverything => this["VM_COMPARE"] is not null;
 
     /// <summary>What the operator has accepted: for this command, and in the application's settings or release.</summary>
-    public Consent Consent => Consent.Parse($"{this["VM_ACCEPT"]},{this["ACCEPT_FINDINGS"]}");
+    public Consent Consent => Consent.Parse($"{this["VM_ACCEPT"]},{this[Consent.Setting]}");
 
     /// <summary>What the hook is doing. The message of a failure starts with it.</summary>
     public string? Activity { get; set; }

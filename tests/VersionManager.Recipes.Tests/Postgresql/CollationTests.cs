@@ -115,6 +115,7 @@ public sealed class CollationTests
         Assert.Contains("Index a in database b", CollationDecision.IndexRebuildFails.Of("a", "b", "c").Message);
         Assert.Contains("2 rows of a in database b", CollationDecision.RowsInWrongPartition.Of(2, "a", "b").Message);
         Assert.Contains("version 1.0 still", CollationDecision.HostLibrariesReplaced.Of("1.0").Message);
+        Assert.Contains("[HostLibrariesReplaced]", CollationCheck.EarlierWarning.Of("[HostLibrariesReplaced]").Message);
         Assert.Contains(
             "Invoke-VmGuest db 1.0 -Node NODE -Interactive -Command /bin/psql, -h, /tmp, -p, 5433, -U, admin,",
             CollationDecision.RepairNeedsOperator.Of("glibc", "db", "1.0", "/bin", "/tmp", 5433, "admin").Message

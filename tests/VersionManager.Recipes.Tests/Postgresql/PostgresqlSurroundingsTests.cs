@@ -91,7 +91,7 @@ public sealed class PostgresqlSurroundingsTests
     [Fact]
     public void Warnings_OfTheServer_PrecedeThoseOfDatabases()
     {
-        var database = new Finding("OfDatabase", Severity.Warning, "in database shop, a table has no key");
+        Finding database = Rule.Warning(Harm.None, "in database shop, a table has no key", id: "OfDatabase").Of();
         Finding[] found = [database, ConsumerDecision.SlotRenamed.Of("b", "c"), ConsumerDecision.SlotContinues.Of("a")];
 
         Expect("SlotRenamed SlotContinues OfDatabase", Check.ServerFirst(found));

@@ -44,7 +44,7 @@ public sealed class CutoverDriverTests : IDisposable
     public void Precopy_WhoseNextMethodIsRefused_CopiesNothingMore()
     {
         Run("check");
-        (_steps.Failing, _steps.Findings) = ([CopyMethod.Physical], [new("Full", Severity.Refusal, "No space.")]);
+        (_steps.Failing, _steps.Findings) = ([CopyMethod.Physical], [Rule.Refusal("No space.", id: "Full").Of()]);
 
         Assert.Equal("No space. [Full]", Assert.Throws<HookException>(() => Run("precopy")).Message);
         Assert.Equal("decide|precopy Physical|decide", _steps.Calls);
@@ -71,7 +71,7 @@ public sealed class CutoverDriverTests : IDisposable
     public void Check_ThatRefuses_VoidsThePlanOfAnEarlierOne()
     {
         Run("dry-run");
-        _steps.Findings = [new("Full", Severity.Refusal, "No space.")];
+        _steps.Findings = [Rule.Refusal("No space.", id: "Full").Of()];
 
         Assert.Throws<HookException>(() => Run("dry-run"));
         Assert.Throws<HookException>(() => Run("checked"));
@@ -84,7 +84,7 @@ public sealed class CutoverDriverTests : IDisposable
         [
             Finding.Fact(PlanTopic.Rollback, "version 1.0\nfollows"),
             Finding.Note("Copies 2 databases."),
-            new("SlowerCopy", Severity.Warning, "Slow."),
+            Rule.Warning(Harm.None, "Slow.", id: "SlowerCopy").Of(),
         ];
 
         Assert.Equal(

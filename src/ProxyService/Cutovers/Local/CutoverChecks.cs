@@ -79,8 +79,8 @@ internal sealed class CutoverChecks(
         if (cutover.To < cutover.From || stored.ContainsKey(FrontEnd.UpgradeSetting))
             return findings.Texts(Severity.Warning);
         string? accepted =
-            stored.GetValueOrDefault("ACCEPT_FINDINGS")
-            ?? store.Find(new(application, cutover.To))?.Manifest.Environment.GetValueOrDefault("ACCEPT_FINDINGS");
+            stored.GetValueOrDefault(Consent.Setting)
+            ?? store.Find(new(application, cutover.To))?.Manifest.Environment.GetValueOrDefault(Consent.Setting);
         Finding[] judged = Consent.Parse(accepted).With(cutover.Accept).Judge(findings);
         return judged.Texts(Severity.Refusal) is [_, ..] refusals
             ? throw new RefusalException(ProblemCode.CutoverBlocked, string.Join(' ', refusals))

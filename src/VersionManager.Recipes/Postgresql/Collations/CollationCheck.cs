@@ -6,16 +6,18 @@ namespace VersionManager.Recipes.Postgresql.Collations;
 /// <summary>The check hook's findings about the libraries of both servers.</summary>
 internal static class CollationCheck
 {
+    // The start or the health hook has judged its harm.
+    public static readonly Rule EarlierWarning = Rule.Warning(Harm.None, "A server has warned of its libraries: {warning}");
+
     /// <param name="servers">The servers of the cutover.</param>
     /// <param name="keepsTarget">Whether the target has followed, and so keeps its indexes.</param>
     public static IEnumerable<Finding> Run(ServerPair servers, bool keepsTarget)
     {
         (Server source, Server target) = (servers.Source, servers.Target);
-        // The text has its rule's id.
         foreach (Server server in (Server[])[source, target])
         {
             if (LibraryRecord.ReadFile(server, RepairStatus.WarningFile) is [_, ..] warning)
-                yield return new(null, Severity.Warning, warning);
+                yield return EarlierWarning.Of(warning);
         }
         foreach (Finding finding in CollationDecision.Stale(source.Version, StaleDatabases(source), isKept: false))
             yield return finding;

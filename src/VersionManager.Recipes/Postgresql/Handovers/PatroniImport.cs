@@ -109,7 +109,8 @@ internal static partial class PatroniImport
             return;
         // The first plan of each node is made before the standbys are known, so it fails only if it is applied.
         Finding leftOut = PatroniMembersLeftOut.Of(configuration.Members);
-        draft.Findings.Add(facts.Standbys == 0 ? leftOut with { Severity = Severity.Warning } : leftOut);
+        var pending = Rule.Warning(Harm.None, PatroniMembersLeftOut.Text, id: PatroniMembersLeftOut.Id);
+        draft.Findings.Add(facts.Standbys == 0 ? pending.Of(configuration.Members) : leftOut);
         draft.Variables["IMPORT_REFUSAL"] = leftOut.ToString();
     }
 
