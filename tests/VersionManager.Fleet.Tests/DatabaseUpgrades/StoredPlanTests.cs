@@ -1,7 +1,6 @@
 using System.Text.Json;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet.DatabaseUpgrades;
-using VersionManager.Tests;
 
 namespace VersionManager.Fleet.Tests.DatabaseUpgrades;
 
