@@ -6,7 +6,10 @@ namespace VersionManager.Recipes.Tests;
 /// <summary>The rules and options that the recipes declare as static fields.</summary>
 internal static class Declarations
 {
-    public static readonly string[] RecipeNames = [.. AllRecipes.List.Select(recipe => recipe.GetType().Namespace!.Split('.')[^1])];
+    public static readonly string[] RecipeNames =
+    [
+        .. AllRecipes.List.Select(recipe => recipe.GetType().Namespace!.Split('.')[^1]),
+    ];
 
     /// <param name="recipe">One of <see cref="RecipeNames"/>, or Shared.</param>
     public static IEnumerable<T> Declared<T>(string recipe) =>

@@ -41,7 +41,8 @@ internal static class FindingsPage
             Table(
                 ["id", "harm", "finding"],
                 from field in Source.Files("src/").All<VariableDeclaratorSyntax>()
-                where field.Initializer?.Value is InvocationExpressionSyntax { Expression: MemberAccessExpressionSyntax call }
+                where
+                    field.Initializer?.Value is InvocationExpressionSyntax { Expression: MemberAccessExpressionSyntax call }
                     && call.Expression.Name() == nameof(Rule)
                 let arguments = field.Initializer!.Value.Arguments()
                 let isWarning = field.Initializer!.Value.Name() == nameof(Rule.Warning)
