@@ -121,6 +121,7 @@ public sealed class RedisCheckTests
     {
         Release newer = ReleaseOf(Debian, "rename-command KEYS KEYS", "rename-command REPLICAOF REPLICAOF");
         await using RedisPair pair = await RedisPair.StartAsync(ReleaseOf(Debian, Hiding), newer);
+        pair.Cutover.Variables["VM_ACCEPT"] = "NoRollback";
 
         await pair.Cutover.SwitchAsync();
 
