@@ -12,7 +12,8 @@ Describe 'PostgreSQL 13 under a unit of its own' -Tag Long {
             $quiet = @{ Node = $machine.Name; ErrorAction = 'Stop'; WarningAction = 'Ignore'; InformationAction = 'Ignore' }
             $sql = { Invoke-VmTestbedCommand $machine "cd /; runuser -u postgres -- $new/psql -XAtq -h /tmp -c `"$args`"" }
             $null = Invoke-VmTestbedCommand $machine @"
-install -d -o postgres /var/lib/own /var/lib/disk && cd / && runuser -u postgres -- $old/initdb -N -A peer /var/lib/own/data &&
+install -d -o postgres /var/lib/own /var/lib/disk && cd / &&
+    runuser -u postgres -- $old/initdb -N --auth-local peer --auth-host reject /var/lib/own/data &&
 printf '[Service]\nUser=postgres\nKillSignal=SIGINT\nExecStart=$old/postgres -D /var/lib/own/data\n' \
     >/etc/systemd/system/own.service && systemctl start own && until $old/pg_isready; do sleep 0.1; done
 "@

@@ -14,7 +14,7 @@ pg1-path=$data
 pg1-port=5444
 pg1-socket-path=/tmp
 CONF
-runuser -u postgres -- "${PROGRAMS:?}/initdb" --no-sync --locale C -A peer $data
+runuser -u postgres -- "${PROGRAMS:?}/initdb" --no-sync --locale C --auth-local peer --auth-host reject $data
 cat >>$data/postgresql.conf <<'CONF'
 port = 5444
 unix_socket_directories = '/tmp'
