@@ -122,8 +122,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [VersionTransformation]
     public Version? Predecessor { get; set; }
 
-    /// <summary>The user that runs the application. It must exist on the node or in the image. By default, each application gets an
-    /// unprivileged user of its own. A recipe or an image has its own default, and -Root has <c>root</c>.</summary>
+    /// <summary>The user that runs the application. It must exist on the node or in the image. By default, each application
+    /// gets its own unprivileged user. A recipe or an image has its own default, and -Root has <c>root</c>.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     [TextTransformation]
@@ -240,9 +240,9 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [LocalPath]
     public string? SigningKey { get; set; }
 
-    /// <summary>Files and folders to leave out, as gitignore patterns such as <c>*.log</c> or <c>/tests/</c>. They take precedence
-    /// over those in <c>.releaseignore</c> files. Repositories and .env files are left out unless a pattern such as <c>!.env</c>
-    /// names them.</summary>
+    /// <summary>Files and folders to leave out, as gitignore patterns such as <c>*.log</c> or <c>/tests/</c>. They take
+    /// precedence over those in <c>.releaseignore</c> files. Repositories and .env files are left out unless a pattern such as
+    /// <c>!.env</c> names them.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [SupportsWildcards]
     [TextTransformation]

@@ -5,7 +5,7 @@ namespace VersionManager.Guests.Registry;
 /// <summary>Names the fix for an application that has failed on a file that its guest does not let it use.</summary>
 internal static class AccessHint
 {
-    /// <summary>A sentence to append to the application's last output; empty if that has none of the C library's errors.</summary>
+    /// <summary>Text to append to the application's last output; empty if that has no such error.</summary>
     public static string For(ReleaseManifest release, string output)
     {
         const string Folders =
@@ -14,8 +14,8 @@ internal static class AccessHint
         if (Has("EROFS") || Has("read-only file system"))
             return $" The release's files in {release.Path} are read-only. {Folders}";
         if (release.HasOwnUser() && (Has("EACCES") || Has("EPERM") || Has("permission denied") || Has("operation not permitted")))
-            return $" It runs as the unprivileged user {release.UserName()}. {Folders} Grant the host's files with Set-AppFolder, "
-                + "or choose another user with -User.";
+            return $" It runs as the unprivileged user {release.UserName()}. {Folders} "
+                + "Grant the host's files with Set-AppFolder, or choose another user with -User.";
         return "";
 
         bool Has(string error) => output.Contains(error, StringComparison.OrdinalIgnoreCase);

@@ -18,7 +18,7 @@ BeforeAll {
     function New-Release([hashtable] $With = @{}) {
         $folder = Join-Path $TestDrive (New-Guid)
         $null = New-Item -Path "$folder/content.tar" -Value 'the content' -Force
-        $null = New-AppRelease -Path $folder -Application web -Version '1.0' -Start /bin/true -User ($With['User'] ?? 'root') @With
+        $null = New-AppRelease $folder web 1.0 /bin/true -User ($With['User'] ?? 'root') @With
         $folder
     }
 

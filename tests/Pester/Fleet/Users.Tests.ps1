@@ -22,7 +22,8 @@ BeforeAll {
     function Publish-Site([string] $Name, [string] $Version, [int] $Port, [hashtable] $With = @{}) {
         $folder = "$TestDrive/$Name-$Version"
         $null = New-Item "$folder/tmp/pids/server.pid" -Value 1 -Force
-        Set-Content "$folder/run.sh" 'set -eC', 'touch tmp/started', 'echo $$ >tmp/pids/server.pid', "exec busybox httpd -f -p $Port -h /app"
+        Set-Content "$folder/run.sh" 'set -eC', 'touch tmp/started', 'echo $$ >tmp/pids/server.pid',
+            "exec busybox httpd -f -p $Port -h /app"
         Set-Content "$folder/index.html" $Version
         if (-not $With.ContainsKey('User')) { chmod 600 "$folder/index.html" }
         $null = New-AppRelease $folder $Name $Version /bin/sh, run.sh -Port "tcp/$Port" -Strategy Single @With 6>$null
