@@ -62,6 +62,9 @@ internal sealed class RolloutSampler(
     {
         if (!record.IsOpen || traffic.Rollout is not { IsRejected: false })
             return null;
+        // The way out for a program that the requests would disturb.
+        if (record.Gates.Accepted?.Any(rule => rule is { Method: null or "GET", Path: "/" or "/*", Status: null }) == true)
+            return null;
         if (_pages.TryGetValue(record.Application, out var known) && known.Rollout == record.Id)
             return known.Watch;
         if (watches.Create(old, old with { Version = record.Version }) is not { } watch)

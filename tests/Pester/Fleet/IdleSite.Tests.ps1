@@ -10,7 +10,8 @@ import http.server, os, sys
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        self.send_response(int(sys.argv[2]) if self.headers['Host'] == 'shop.test' else 400)
+        status = int(os.environ.get('STATUS', sys.argv[2]))
+        self.send_response(status if self.headers['Host'] == 'shop.test' else 400)
         self.end_headers()
         self.wfile.write(os.environ['VM_VERSION'].encode())
 
@@ -62,6 +63,25 @@ Describe 'A site behind the gateway that needs a Host header' -Tag Integration {
         Send-Request 7690 POST | Should -Be '2.1'
 
         Invoke-VmGuest idle-web 1.0 -Node $node cat /data/rows | Should -Be row
+    }
+}
+
+Describe 'A deployment file' -Tag Integration {
+    It 'restores a setting with which the site responds with 500' {
+        $folder = (New-Item "$TestDrive/site/server.py" -Value $server -Force).DirectoryName
+        $file = @'
+@{
+    Application = 'idle-file'; Settings = @{ STATUS = '200'; ALLOWED_HOSTS = 'shop.test' }; Rollout = @{ ObserveSec = 0 }
+    Release = @{ Start = '/usr/bin/python3', 'server.py', '7697', '200'; Gateway = @{ listen = 'tcp/7696'; upstream = 7697 } }
+}
+'@
+        Set-Content "$folder/deploy.psd1" $file
+        $null = Invoke-AppUpgrade $folder -Version 1.0 -Node $node
+        Set-Content "$folder/deploy.psd1" $file.Replace("STATUS = '200'", "STATUS = '500'")
+
+        { Invoke-AppUpgrade $folder -Node $node } | Should -Throw '*GET / got 500*'
+
+        Send-Request 7696 | Should -Be '1.0'
     }
 }
 

@@ -107,6 +107,16 @@ public sealed class PageGateTests
         Assert.Equal([HealthNode.Two.Key], asked);
     }
 
+    [Fact]
+    public async Task Sample_HomePageIsIgnored_SendsNothing()
+    {
+        await using NodeHarness node = await HealthNode.InRolloutAsync(new() { Accepted = [new(null, "/", null)] }, (_, _) => new(200));
+
+        RolloutSample sample = await node.GetAsync("/v1/rollouts/shop/sample", ContractsJson.Default.RolloutSample);
+
+        Assert.Null(sample.Pages);
+    }
+
     private static GateOutcome Evaluate(GatePolicy policy, PageSample page)
     {
         var none = new Observations(
