@@ -71,6 +71,9 @@ internal sealed class PageWatch(
     /// <summary>Asks the old version, once. Call it while that has the clients.</summary>
     public Task ReadBaselineAsync() => _baseline ??= AddPortsAsync(isGuess: false);
 
+    /// <summary>The same without waiting. The first comparison awaits it.</summary>
+    public void StartBaseline() => _baseline ??= AddPortsAsync(isGuess: false);
+
     /// <summary>Asks the new version again if that is due. Returns the latest statuses; null before the first.</summary>
     public IReadOnlyList<PageSample>? Poll(TimeSpan interval)
     {

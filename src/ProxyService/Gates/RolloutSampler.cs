@@ -70,7 +70,7 @@ internal sealed class RolloutSampler(
         if (watches.Create(old, old with { Version = record.Version }) is not { } watch)
             return null;
         _pages[record.Application] = (record.Id, watch);
-        _ = watch.ReadBaselineAsync();
+        watch.StartBaseline();
         return watch;
     }
 

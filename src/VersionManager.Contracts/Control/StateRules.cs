@@ -63,9 +63,10 @@ public static class StateRules
         where !folders.Any(shared => shared.Kind == FolderKind.Shared && shared.HostPath == folder.HostPath)
         select folder.GuestPath ?? folder.HostPath;
 
-    // The daemon turns the old folder into the shared one, or the operator has granted the new version a copy.
+    // The daemon turns the old folder into the shared one, its files are scratch, or the operator has granted a copy.
     private static bool Receives(ReleaseManifest next, string path, IReadOnlyList<FolderInfo> folders) =>
         next.Shared?.Contains(path) == true
+        || next.Scratch?.Any(scratch => ReleaseRules.Covers(scratch, path)) == true
         || folders.Any(folder =>
             folder is { Kind: FolderKind.State, IsGranted: true, HasFiles: true } && folder.Version == next.Version
         );

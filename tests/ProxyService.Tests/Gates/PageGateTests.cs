@@ -110,7 +110,10 @@ public sealed class PageGateTests
     [Fact]
     public async Task Sample_HomePageIsIgnored_SendsNothing()
     {
-        await using NodeHarness node = await HealthNode.InRolloutAsync(new() { Accepted = [new(null, "/", null)] }, (_, _) => new(200));
+        await using NodeHarness node = await HealthNode.InRolloutAsync(
+            new() { Accepted = [new(null, "/", null)] },
+            (_, _) => new(200)
+        );
 
         RolloutSample sample = await node.GetAsync("/v1/rollouts/shop/sample", ContractsJson.Default.RolloutSample);
 

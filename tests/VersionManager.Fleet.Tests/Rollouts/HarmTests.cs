@@ -25,6 +25,7 @@ public sealed class HarmTests
         ["fan-out"] = Copying with { Gateway = Gateway },
         ["shared"] = Fleets.Web with { Strategy = ReleaseStrategy.Single, Shared = ["/data"], Gateway = Gateway },
         ["cutover"] = Fleets.Store,
+        ["scratch"] = Fleets.Web with { Scratch = ["/data"] },
         ["no reverse"] = Copying with { Strategy = ReleaseStrategy.Cutover },
     };
 
@@ -38,6 +39,7 @@ public sealed class HarmTests
     [InlineData("fan-out", "fan-out", null)]
     [InlineData("no hook", "manual", null)]
     [InlineData("no hook", "shared", null)]
+    [InlineData("no hook", "scratch", null)]
     [InlineData("no hook", "cutover", null)]
     public void StateRules_OldVersionHasFiles_FindsTheLoss(string old, string next, string? expected)
     {
