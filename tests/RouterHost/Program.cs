@@ -188,7 +188,7 @@ internal static class Program
         string Read(string name) => File.ReadAllText($"{folder}/{name}.pem");
     }
 
-    // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:loopback][:after-ADDRESS] tcp/7000=App[:screened]" in any
+    // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:loopback][:after-ADDRESS] tcp/7000=App[:screened][:ip4]" in any
     // order. "-" for none. "+App:..." holds its clients.
     private static RouteTable Parse(string text)
     {
@@ -199,7 +199,7 @@ internal static class Program
         {
             string[] parts = word.TrimStart('+', '!').Split(':', '@', '=');
             if (word.Contains('=', StringComparison.Ordinal))
-                ports.Add(new RoutePort(ManagedPort.Parse(parts[0]), parts[1]) { IsScreened = parts is [_, _, "screened"] });
+                ports.Add(new RoutePort(ManagedPort.Parse(parts[0]), parts[1]) { IsScreened = parts.Contains("screened"), IsIp4Only = parts.Contains("ip4") });
             else if (word.Contains('@', StringComparison.Ordinal))
                 guests.Add(
                     new RouteGuest(

@@ -74,6 +74,19 @@ internal static class ListeningPorts
         }
     }
 
+    /// <summary>Whether the network of a process has an IPv6 TCP socket. Unlike a list of them, that takes no time.</summary>
+    public static bool HasTcp6(int process)
+    {
+        try
+        {
+            return ListsInUse(process).Contains("tcp6");
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The lists that are not empty in the network of a process, by the kernel's counters.</summary>
     public static IEnumerable<string> ListsInUse(int process)
     {

@@ -71,12 +71,24 @@ internal sealed class RouteTableBuilder(
             ],
             [.. routed, .. shadows.Select(shadow => shadow.Guest)],
             [
-                .. managed.Select(port => new RoutePort(port.Managed, port.Application) { IsScreened = screening.Screens(port) }),
+                .. managed.Select(port => PortOf(port, traffic.Guests.Concat(poolers))),
                 .. shadows.SelectMany(shadow => shadow.Ports),
             ]
         )
         {
             ScreensEphemeralPorts = screening.ScreensEphemeralPorts,
+        };
+    }
+
+    // A host may have rules only for IPv4, because its programs listen only there. The relay must not open a way around them.
+    private RoutePort PortOf(PortEntry port, IEnumerable<GuestInfo> running)
+    {
+        bool isScreened = screening.Screens(port);
+        return new(port.Managed, port.Application)
+        {
+            IsScreened = isScreened,
+            IsIp4Only =
+                isScreened && !running.Any(guest => guest.Application == port.Application && ListeningPorts.HasTcp6(guest.Pid)),
         };
     }
 

@@ -51,6 +51,7 @@ public sealed class RouteTable
             .Select(port => port.Port)
             .ToHashSet();
         ScreenedPorts = Ports.Where(port => port.IsScreened).Select(port => port.Port).Except(AcceptedPorts).ToHashSet();
+        Ip4OnlyPorts = Ports.Where(port => port.IsIp4Only).Select(port => port.Port).ToHashSet();
         RoutePort[] holding =
         [
             .. ports.Where(port => Named(port.Application).HoldsClients && !AcceptedPorts.Contains(port.Port)),
@@ -89,6 +90,9 @@ public sealed class RouteTable
 
     /// <summary>The ports with <see cref="RoutePort.IsScreened"/> whose clients are forwarded.</summary>
     internal IReadOnlySet<ManagedPort> ScreenedPorts { get; }
+
+    /// <summary>The ports with <see cref="RoutePort.IsIp4Only"/>.</summary>
+    internal IReadOnlySet<ManagedPort> Ip4OnlyPorts { get; }
 
     /// <summary>The TCP ports of applications with <see cref="RouteApplication.HasHostListeners"/>.</summary>
     internal IReadOnlySet<ManagedPort> AcceptedPorts { get; }
@@ -274,4 +278,7 @@ public sealed record RoutePort(ManagedPort Port, string Application)
 {
     /// <summary>Whether the host's input rules see the first packet of each client from another host.</summary>
     public bool IsScreened { get; init; }
+
+    /// <summary>Whether the relay serves IPv6 clients only at <c>::1</c>.</summary>
+    public bool IsIp4Only { get; init; }
 }

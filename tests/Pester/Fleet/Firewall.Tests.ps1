@@ -64,6 +64,36 @@ Describe 'The firewall rule of docs/guides/several-sites.md' -Tag Integration {
     }
 }
 
+Describe 'A host whose input policy is drop' -Tag Integration {
+    BeforeAll {
+        $address, $admitted = $fleet.Hosts[0, 1].Address
+        $null = Invoke-TestNode 0 "nft 'table inet wall { chain input { type filter hook input priority 0; policy drop
+            ct state established,related accept; iifname { lo, vg* } accept; th dport { 22, 7077 } accept; }; }'"
+        $files = @{ 'run.sh' = "#!/bin/sh`nexec busybox httpd -f -p 7132`n"; 'index.html' = 'served' }
+        Publish-TestVersion (New-TestRelease screened 1.0 $files @{ Start = 'run.sh'; Port = 'tcp/7132' }) `
+            -Application screened -Version 1.0 -Node $nodes[0]
+        $get = "curl -sS --connect-timeout 3 http://${address}:7132/"
+    }
+
+    AfterAll {
+        $null = Invoke-TestNode 0 'nft delete table inet wall' -AllowFailure
+        $null = Stop-AppVersion screened 1.0 -Node $nodes[0] -DrainSec 0 -Force
+    }
+
+    It "keeps a published application's port closed to other hosts" {
+        Invoke-TestNode 0 $get | Should -Be served
+
+        { Invoke-TestNode 1 $get } | Should -Throw '*curl: (28)*'
+    }
+
+    It 'admits the host to which the port is opened, and no other' {
+        $null = Invoke-TestNode 0 "nft add rule inet wall input ip saddr $admitted tcp dport 7132 accept"
+
+        Invoke-TestNode 1 $get | Should -Be served
+        { Invoke-TestNode 2 $get } | Should -Throw '*curl: (28)*'
+    }
+}
+
 # Other programs on a node flush rules that they do not know: 'systemctl restart nftables' all packet rules, a restart of
 # systemd-networkd the routing rules.
 Describe 'A node whose firewall is flushed' -Tag Long {

@@ -92,7 +92,7 @@ public sealed class FirewallWarningTests : IDisposable
             text => text.EndsWith($"delete {file}.", StringComparison.Ordinal)
         );
         File.Delete(file);
-        Assert.True((await RouteAsync(node, "drop")).Ports.Single().IsScreened);
+        Assert.True((await RouteAsync(node, "drop")).Ports.Single() is { IsScreened: true, IsIp4Only: true });
     }
 
     [Fact]

@@ -99,6 +99,16 @@ public sealed class ScreenedClientTests : IDisposable
         await AssertRefusedAsync(_network.Host, Ip4, closed);
     }
 
+    [Fact]
+    public async Task Relay_ToAnApplicationWithoutIp6_ServesOnlyLocalClients()
+    {
+        _network.Ports = $"tcp/{Port}=App:screened:ip4";
+        await StartAsync(WithoutOffload);
+
+        await AssertServedAsync(_network.Node.Namespace, "::1");
+        await Assert.ThrowsAsync<SocketException>(() => AssertServedAsync(_network.Host, Ip6));
+    }
+
     private async Task StartAsync(string option)
     {
         await _network.StartAsync(option);
