@@ -16,7 +16,7 @@ internal static class Rejoin
         string own = server.ReadClusterId();
         foreach (string address in new Cutover(options.Hook).Members.Where(address => address != options.OwnAddress))
         {
-            using var peer = new Server(options, address, usesPeerPort: !options.AdmitsOtherHosts);
+            using var peer = Server.OfMember(options, address);
             string id = own;
             string? cause =
                 Attempt.Failure(() => id = peer.ReadClusterId()) ?? (id == own ? null : Attempt.Failure(peer.Barrier));

@@ -13,7 +13,7 @@ internal sealed class Verify(VersionPair pair)
     public void Run()
     {
         string? address = pair.Cutover.Members.SkipWhile(member => member != pair.Options.OwnAddress).ElementAtOrDefault(1);
-        using Server? next = address is null ? null : new(pair.Options, address);
+        using Server? next = address is null ? null : Server.OfMember(pair.Options, address);
         (Contents expected, Contents actual) = (null!, null!);
         (KeyDigest? neighbour, string? unreachable) = (null, null);
         long authChanges = 0;

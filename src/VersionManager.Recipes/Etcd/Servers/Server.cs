@@ -10,12 +10,14 @@ internal sealed class Server : IDisposable
     private readonly Options _options;
     private readonly string _host;
 
-    /// <summary>With <paramref name="usesPeerPort"/>, requests go to the peer port, at which etcd serves its API too.</summary>
-    public Server(Options options, string host = Options.Loopback, bool usesPeerPort = false)
+    public Server(Options options, string host = Options.Loopback)
+        : this(options, host, usesPeerPort: false) { }
+
+    private Server(Options options, string host, bool usesPeerPort)
     {
         (_options, _host) = (options, host);
-        (Clients, Peers) = (new(options, host, isPeer: false), new(options, host, isPeer: true));
-        Session = new(usesPeerPort ? Peers : Clients, Variable.RootPassword.Text(options.Hook));
+        (Clients, Peers) = (new(options, host, isPeer: usesPeerPort), new(options, host, isPeer: true));
+        Session = new(Clients, Variable.RootPassword.Text(options.Hook));
     }
 
     public Port Clients { get; }
@@ -26,6 +28,9 @@ internal sealed class Server : IDisposable
     public Session Session { get; }
 
     public bool IsRunning => Attempt.Succeeds(RequireRunning);
+
+    /// <summary>A member on another node. If client ports are local, it is asked at its peer port, which has the API too.</summary>
+    public static Server OfMember(Options options, string host) => new(options, host, usesPeerPort: !options.AdmitsOtherHosts);
 
     public void RequireRunning()
     {
