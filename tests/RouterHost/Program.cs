@@ -199,7 +199,13 @@ internal static class Program
         {
             string[] parts = word.TrimStart('+', '!').Split(':', '@', '=');
             if (word.Contains('=', StringComparison.Ordinal))
-                ports.Add(new RoutePort(ManagedPort.Parse(parts[0]), parts[1]) { IsScreened = parts.Contains("screened"), IsIp4Only = parts.Contains("ip4") });
+                ports.Add(
+                    new RoutePort(ManagedPort.Parse(parts[0]), parts[1])
+                    {
+                        IsScreened = parts.Contains("screened"),
+                        IsIp4Only = parts.Contains("ip4"),
+                    }
+                );
             else if (word.Contains('@', StringComparison.Ordinal))
                 guests.Add(
                     new RouteGuest(

@@ -66,7 +66,7 @@ Describe 'The firewall rule of docs/guides/several-sites.md' -Tag Integration {
 
 Describe 'A host whose input policy is drop' -Tag Integration {
     BeforeAll {
-        $address, $admitted = $fleet.Hosts[0, 1].Address
+        $address, $admitted = $fleet.Hosts[0].Address, $fleet.Hosts[1].Address
         $null = Invoke-TestNode 0 "nft 'table inet wall { chain input { type filter hook input priority 0; policy drop
             ct state established,related accept; iifname { lo, vg* } accept; th dport { 22, 7077 } accept; }; }'"
         $files = @{ 'run.sh' = "#!/bin/sh`nexec busybox httpd -f -p 7132`n"; 'index.html' = 'served' }
@@ -77,7 +77,7 @@ Describe 'A host whose input policy is drop' -Tag Integration {
 
     AfterAll {
         $null = Invoke-TestNode 0 'nft delete table inet wall' -AllowFailure
-        $null = Stop-AppVersion screened 1.0 -Node $nodes[0] -DrainSec 0 -Force
+        $null = Stop-AppVersion screened 1.0 -Node $nodes[0] -DrainSec 0 -Force -Accept StopsApplication
     }
 
     It "keeps a published application's port closed to other hosts" {

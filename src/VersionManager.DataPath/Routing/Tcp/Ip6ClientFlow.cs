@@ -66,8 +66,7 @@ internal sealed class Ip6ClientFlow : TcpFlow
     protected override void ReleaseOpening() { }
 
     // Asked last, because a client that has waited may get a version that did not run when it came.
-    private bool IsBarred() =>
-        Loop.Context.Table.Ip4OnlyPorts.Contains(_port) && !FlowSockets.IsAtIp6Loopback(Peer.Descriptor);
+    private bool IsBarred() => Loop.Context.Table.Ip4OnlyPorts.Contains(_port) && !FlowSockets.IsAtIp6Loopback(Peer.Descriptor);
 
     private void RestartTimeout(long now) => Deadline = now + (long)Loop.Context.Options.ConnectTimeout.TotalMilliseconds;
 
