@@ -144,6 +144,9 @@ internal static class FeatureServices
             .AddSingleton<IPeerVersions, PeerVersions>()
             .AddSingleton<PredecessorRoutes>()
             .AddSingleton<InputScreening>()
+            .AddSingleton<ReadFirewall>(provider =>
+                token => provider.GetRequiredService<FirewallWarnings>().TryRefreshAsync(token)
+            )
             .AddSingleton<RouteTableBuilder>()
             .AddSingleton<RouteGenerations>()
             .AddWith<ListenerSurvey>(parts.Network.Address, parts.RunFolder)

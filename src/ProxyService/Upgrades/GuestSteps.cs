@@ -17,6 +17,7 @@ internal sealed class GuestSteps(
     StoppedServices stopped,
     RestoreMarks restores,
     ClientPathChoice paths,
+    ReadFirewall readFirewall,
     PortRegistry ports,
     MigrationSources sources,
     ReleaseStore store,
@@ -54,6 +55,8 @@ internal sealed class GuestSteps(
         Version? from = await sources.FindAsync(context.Key, cancellation);
         Release? predecessor = from is null ? null : store.Find(new ReleaseKey(context.Key.Application, from));
         Isolation isolation = context.Isolation ?? release.Manifest.Isolation;
+        // The daemon notices a new rule only after a moment, in which this version could get its first clients.
+        await readFirewall(cancellation);
         bool usesHostListeners = await paths.HostAcceptsAsync(release.Manifest, isolation, cancellation);
         await guests.BootAsync(release, predecessor, isolation, usesHostListeners, cancellation);
         return null;
