@@ -30,7 +30,7 @@ nft 'add table inet wall; add chain inet wall input { type filter hook input pri
         Copy-Item "$steps/shop.js" $shop
         Set-Content "$shop/database" $orders.StandardOutput.ReadLine()
         'SECRET=1' | Set-Content "$shop/.env", (New-Item "$shop/.git/config" -Force)
-        Copy-Item /etc/redis/redis.conf $cache
+        Get-Content /etc/redis/redis.conf | Set-Content "$cache/redis.conf"
 
         # Sends orders to these hosts from now on, and checks those so far.
         function Move-Client([object[]] $To) {
