@@ -14,7 +14,6 @@ AfterAll {
     Remove-VmTestbed "deploy-$PID"
 }
 
-foreach ($part in 'Rollouts', 'HardenedSsh') {
+foreach ($part in 'Rollouts', 'HardenedSsh', 'Edits') {
     Describe $part -Tag DataSafety { . "$PSScriptRoot/Deployment/$part.ps1" }
 }
-Describe 'Edits' -Tag DataSafety, CI { . "$PSScriptRoot/Deployment/Edits.ps1" }

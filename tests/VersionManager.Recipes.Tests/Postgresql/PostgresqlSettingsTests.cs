@@ -56,6 +56,13 @@ public sealed class PostgresqlSettingsTests
     }
 
     [Theory]
+    [InlineData("release:*", "initdb:localhost", "AddressesClose SettingsDiffer")]
+    [InlineData("release:*", "release:localhost", "SettingsDiffer")]
+    [InlineData("release:127.0.0.1", "initdb:localhost", "SettingsDiffer")]
+    public void Findings_ListenAddresses_CloseOnlyOnRequest(string source, string target, string ids) =>
+        Expect(ids, Decide(Facts("listen_addresses", source, target)));
+
+    [Theory]
     [InlineData("app.token", "release:secret", null, "app.token is removed, which changes the meaning of data; state these")]
     [InlineData("archive_command", null, "release:secret", "archive_command is added.")]
     [InlineData("cluster_name", "release:a", "release:secret", "cluster_name changes.")]
