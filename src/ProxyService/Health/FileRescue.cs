@@ -42,7 +42,7 @@ internal sealed class FileRescue(
             Directory.CreateDirectory(Root, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             // The active version needs the disk too.
             if (files.Save(since!.Value, target, data.Room / 2) is var (copied, leftOut) && copied + leftOut > 0)
-                Report($"Of the files outside its folders, {copied} are saved in {target}, and {leftOut} did not fit.");
+                Report($"Of the files outside its folders, {copied} are saved in {target}, and {leftOut} could not be.");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -53,7 +53,10 @@ public sealed class HeldFiles : IDisposable
             bool hasData = entries.Any(entry => VolatileFiles.HasData(entry, since));
             foreach (FileSystemInfo entry in entries)
             {
-                if (entry is DirectoryInfo)
+                // .NET cannot address a name that is not UTF-8.
+                if (!entry.Exists)
+                    leftOut++;
+                else if (entry is DirectoryInfo)
                     Copy(folder.PathOf(entry.Name), Path.Join(guestPath, entry.Name), depth + 1);
                 else if (hasData && entry is FileInfo { Length: > 0, LinkTarget: null } file)
                     CopyFile(file, Path.Join(target, guestPath));

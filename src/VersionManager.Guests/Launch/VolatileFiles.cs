@@ -40,6 +40,8 @@ public static partial class VolatileFiles
         from layer in Directory.GetDirectories(layers)
         // The guest can write to the other folders here, and so could make a link of that name.
         where Path.GetFileName(layer).All(char.IsAsciiDigit)
+        // Root in a guest can put a folder of its own in place of the layers.
+        where new DirectoryInfo(layer).LinkTarget is null
         let mount = new FileInfo($"{layer}/{MountLink}").LinkTarget
         where mount is not null
         select ($"{layer}/upper", mount);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using VersionManager.Guests.Launch;
 using VersionManager.Kernel.Files;
 
@@ -61,6 +62,39 @@ public sealed class VolatileFilesTests : IDisposable
             [$"{_layers}/saved/srv/up/a", $"{_layers}/saved/srv/up/b/c"],
             Directory.GetFiles($"{_layers}/saved", "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
         );
+    }
+
+    [Fact]
+    public void Save_NameThatIsNotUtf8_CountsItAndCopiesTheOthers()
+    {
+        Write("0/upper/srv/up/a 0/upper/srv/up/z");
+        Shell("echo data >\"$(printf 'caf\\351')\"");
+        using var held = new HeldFiles(FolderHandle.Open(_layers)!);
+        try
+        {
+            Assert.Equal((2, 1), held.Save(default, $"{_layers}/saved", maximalBytes: 50));
+        }
+        finally
+        {
+            Shell("rm caf*");
+        }
+
+        void Shell(string command)
+        {
+            using Process shell = Process.Start("/bin/sh", ["-c", $"cd \"$0\" && {command}", $"{_layers}/0/upper/srv/up"]);
+            shell.WaitForExit();
+        }
+    }
+
+    [Fact]
+    public void Save_LayerThatIsALink_IsNotFollowed()
+    {
+        Write("host/upper/srv/a");
+        File.CreateSymbolicLink($"{_layers}/host/mount", "/");
+        Directory.CreateSymbolicLink($"{_layers}/9", $"{_layers}/host");
+        using var held = new HeldFiles(FolderHandle.Open(_layers)!);
+
+        Assert.Equal((0, 0), held.Save(default, $"{_layers}/saved", maximalBytes: 50));
     }
 
     [Fact]
