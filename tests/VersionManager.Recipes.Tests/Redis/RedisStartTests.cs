@@ -100,6 +100,8 @@ public sealed class RedisStartTests : IDisposable
     [InlineData("127.0.0.1", "no", false, "bind 127.0.0.1")]
     [InlineData(null, null, true, "bind * -::*")]
     [InlineData("0.0.0.0", "no", false, "bind *")]
+    [InlineData("0.0.0.0 -::1", "no", false, "bind * -::1")]
+    [InlineData("0.0.0.0 ::", "no", false, "bind * -::*")]
     public void Bind_AdmitsTheClientsOfAPlainServer(string? stated, string? protectedMode, bool hasPassword, string expected) =>
         Assert.Equal(
             expected,

@@ -82,7 +82,13 @@ internal sealed partial record Bind(
         if (IsLocal)
             // The other version does not connect from a loopback address.
             return [hasIpv6 ? "bind 127.0.0.1 -::1" : "bind 127.0.0.1", HasPassword ? "" : "protected-mode no"];
-        return [hasIpv6 ? "bind * -::*" : "bind *"];
+        bool isOpenToIpv6 = Stated?.Split(' ').Any(word => word.Contains(':') && word.TrimStart('-') != "::1") ?? true;
+        return
+        [
+            isOpenToIpv6 ? "bind * -::*"
+            : hasIpv6 ? "bind * -::1"
+            : "bind *",
+        ];
     }
 
     /// <summary>Refuses an upgrade that changes who can connect without asking for it.</summary>
