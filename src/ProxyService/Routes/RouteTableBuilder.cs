@@ -3,6 +3,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Routes;
+using VersionManager.Guests.Launch;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Ports;
@@ -87,10 +88,18 @@ internal sealed class RouteTableBuilder(
         return new(port.Managed, port.Application)
         {
             IsScreened = isScreened,
-            IsIp4Only =
-                isScreened && !running.Any(guest => guest.Application == port.Application && ListeningPorts.HasTcp6(guest.Pid)),
+            IsIp4Only = TrustsTheNode(port.Application) || (isScreened && !ListensOverIp6()),
         };
+
+        bool ListensOverIp6() => running.Any(guest => guest.Application == port.Application && ListeningPorts.HasTcp6(guest.Pid));
     }
+
+    // A relayed client has the address of the node's own programs, and so would evade a database's bind and its access rules.
+    private bool TrustsTheNode(string application) =>
+        PoolerName.IsPooler(application)
+        || releases.All.Values.Any(release =>
+            release.Key.Application == application && File.Exists(Path.Combine(release.Tree, HiddenData.RecipeMarker))
+        );
 
     private RouteApplication ApplicationOf(string name, VersionView view, TrafficPlan plan, ListenerState? listeners) =>
         new(name, view.Announced(name), plan.Default, VersionMark.Digest(view.Marks(name)))

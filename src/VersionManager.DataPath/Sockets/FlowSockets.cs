@@ -84,6 +84,14 @@ internal static unsafe class FlowSockets
         return -1;
     }
 
+    /// <summary>Makes the kernel refuse a listener's clients unless they come through <c>lo</c>, or undoes that.</summary>
+    public static bool TryRestrictToLoopback(int descriptor, bool isRestricted)
+    {
+        const int bindToInterfaceIndex = 62,
+            loopback = 1;
+        return TrySet(descriptor, SOL_SOCKET, bindToInterfaceIndex, isRestricted ? loopback : 0);
+    }
+
     /// <summary>A stream socket to a peer; -1 when there are no descriptors left.</summary>
     public static int StreamTo(uint address, int port, TimeSpan silence, out int error) =>
         Start(LibC.Socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), address, port, silence, out error);

@@ -7,6 +7,7 @@ using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Rules;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Handovers;
+using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Tests.Cutovers;
 using VersionManager.ProxyService.Tests.Fakes;
@@ -93,6 +94,22 @@ public sealed class FirewallWarningTests : IDisposable
         );
         File.Delete(file);
         Assert.True((await RouteAsync(node, "drop")).Ports.Single() is { IsScreened: true, IsIp4Only: true });
+    }
+
+    [Fact]
+    public async Task Routes_AtAnOpenPort_RelayIp6ClientsExceptToARecipe()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync(release => release with { Ports = ["tcp/7000"] });
+        Assert.False((await RouteAsync(node, "accept")).Ports.Single().IsIp4Only);
+
+        string recipe = Path.Combine(node.Get<ReleaseStore>().Require(Two).Tree, "recipe");
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(recipe).FullName, ".vm-recipe"), "");
+
+        // The change of another port's rules makes a new table.
+        Assert.True(
+            (await RouteAsync(node, "tcp dport 7000 accept|drop")).Ports.Single() is { IsScreened: false, IsIp4Only: true }
+        );
     }
 
     [Fact]

@@ -40,6 +40,9 @@ internal sealed class Ip6Listeners(IReadOnlyList<TcpLoop> loops, RouterLog log)
         _refused.IntersectWith(served);
         foreach (int port in served.Except(_open.Keys).ToArray())
             Open(port);
+        // A client tries IPv4 only if its connection is refused. Each flow checks again, in case this fails or comes late.
+        foreach ((int port, (int descriptor, _)) in _open)
+            _ = FlowSockets.TryRestrictToLoopback(descriptor, table.Ip4OnlyPorts.Contains(new(TransportProtocol.Tcp, port)));
     }
 
     /// <summary>Closes all, once the loops have ended.</summary>

@@ -106,7 +106,24 @@ public sealed class ScreenedClientTests : IDisposable
         await StartAsync(WithoutOffload);
 
         await AssertServedAsync(_network.Node.Namespace, "::1");
-        await Assert.ThrowsAsync<SocketException>(() => AssertServedAsync(_network.Host, Ip6));
+        Assert.Equal(SocketError.ConnectionRefused, (await AssertRefusedAsync(_network.Host, Ip6)).SocketErrorCode);
+    }
+
+    [Theory]
+    [InlineData(":ip4")]
+    [InlineData("")]
+    public async Task Relay_AfterAPause_ServesTheClientsThatTheNextVersionAdmits(string next)
+    {
+        _network.Ports = $"tcp/{Port}=App:ip4";
+        await StartAsync(WithoutOffload);
+        await _network.SetDefaultAsync(Nobody);
+        Task local = AssertServedAsync(_network.Node.Namespace, "::1");
+        Task remote = next == "" ? AssertServedAsync(_network.Host, Ip6) : AssertRefusedAsync(_network.Host, Ip6);
+
+        _network.Ports = $"tcp/{Port}=App{next}";
+        await _network.SetDefaultAsync("1.0");
+
+        await Task.WhenAll(local, remote);
     }
 
     private async Task StartAsync(string option)
