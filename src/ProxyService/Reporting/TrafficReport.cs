@@ -151,7 +151,7 @@ internal sealed class TrafficReport
                             : ""
                     ),
             { Pending: { IsInDoubt: true, IsCoordinator: false, Cutover: var cutover } } =>
-                $"This member is prepared and waits for the decision of {cutover.Coordinator}. If that node stays down, "
+                $"This member is prepared and waits for the decision of {cutover.Coordinator}. If that node stays powered off, "
                     + $"run: Get-VmNode | Switch-AppVersion {application} {cutover.To} -Exclude {cutover.Coordinator}",
             { Standing: Standing.Excluded, Active: var active } =>
                 "This member is excluded and accepts no clients. To admit it again, "
@@ -160,7 +160,7 @@ internal sealed class TrafficReport
                 + $"then run: Get-VmNode | Switch-AppVersion {application} VERSION -AcceptDataLoss",
             { Standing: Standing.Suspended } => "A running cutover excludes this member, so it accepts no clients.",
             { Standing: Standing.Unconfirmed } => "Clients wait until a majority of the members confirms the active version. "
-                + "Start the missing members, or remove them with Switch-AppVersion -Exclude.",
+                + "Start the missing members, or remove those that are powered off with Switch-AppVersion -Exclude.",
             { IsExclusive: true, Active: { } active } when !view.Running.Contains(new ReleaseKey(application, active)) =>
                 $"{active} has the data and is not running. Clients wait for it; Get-VmLog shows why it is down.",
             _ => null,
