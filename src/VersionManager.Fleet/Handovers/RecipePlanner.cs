@@ -14,7 +14,7 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
         NodeInfo info = await node.RefreshAsync(cancellation).ConfigureAwait(false);
         RecipeFile file = ReadProgram(node, NodeArchitecture.Find(info.Architecture ?? "") ?? NodeArchitecture.Amd64);
         var program = new HostProgram($"{node.Connection.Layout.StateFolder}/recipes", file.Sha256);
-        string script = program.Find + await NameGuestAsync(request).ConfigureAwait(false) + request.Script;
+        string script = program.Find + PassConsent(request) + await NameGuestAsync(request).ConfigureAwait(false) + request.Script;
         try
         {
             return await AskAsync(script).ConfigureAwait(false);
@@ -55,6 +55,12 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
             ? result.Output.TrimEnd().Split('\n')[^1]
             : throw NodeErrorKind.HandoverFailed.At(node.Name, $"the upload of {RecipeProgram.Name} failed: {result.Reason}");
     }
+
+    /// <summary>A daemon of 0.6.0 does not set this variable, and may have to end an upgrade with this module's recipe.</summary>
+    public static string PassConsent(HandoverRequest request) =>
+        request is { Kind: HandoverKind.Export, Accept: [_, ..] names }
+            ? $"export VM_ACCEPT={ShellText.Quote(string.Join(',', names))}\n"
+            : "";
 
     // The daemons of 0.4.0 and earlier do not set this variable.
     private async Task<string> NameGuestAsync(HandoverRequest request)
