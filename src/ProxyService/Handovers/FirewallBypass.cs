@@ -10,7 +10,7 @@ using VersionManager.ProxyService.Routes;
 namespace VersionManager.ProxyService.Handovers;
 
 /// <summary>Finds the host's output rules that an imported server loses, and the forward rules that stop its clients.</summary>
-internal sealed class FirewallBypass(FirewallWarnings warnings, HandoverTable table, ClientPathChoice paths)
+internal sealed class FirewallBypass(FirewallWarnings warnings, ClientPathChoice paths)
 {
     /// <summary>Adds warnings to an import's plan. A port that is open only on loopback stays so in the guest.</summary>
     /// <exception cref="RefusalException">The request does not accept a finding.</exception>
@@ -33,12 +33,6 @@ internal sealed class FirewallBypass(FirewallWarnings warnings, HandoverTable ta
             throw new RefusalException(ProblemCode.HandoverBlocked, string.Join(" ", refusals));
         return judged.Texts(Severity.Warning).Aggregate(plan, Warn);
     }
-
-    /// <summary>Warns in an export's plan if only the host's listeners have kept the server to some addresses.</summary>
-    public HostPlan WarnOfAddresses(ReleaseKey key, HostPlan plan) =>
-        table.OriginOf(key.Application)?.Version != key.Version && table.ServerOf(key.Application)?.ExportWarning is { } text
-            ? Warn(plan, text)
-            : plan;
 
     private static HostPlan Warn(HostPlan plan, string text) => plan with { Warnings = [.. (plan.Warnings ?? []).Union([text])] };
 }

@@ -239,7 +239,11 @@ internal sealed class HandoverPlanner(
     )
     {
         if (request.Kind == HandoverKind.Restart)
-            return plan;
+        {
+            // A switch to another version copies its unlogged tables again.
+            bool isActive = versions.View.TrafficOf(application).Active == plan.Version;
+            return isActive ? plan.Warn(UnloggedTables.Check(folders.StateOf(new(application, plan.Version!)))) : plan;
+        }
         if (plan is not ({ Unit: not null, Stop: null, Start: null } or { Unit: null, Stop: [_, ..], Start: [_, ..] }))
             throw Invalid(
                 $"The node does not know which service of the host is meant for {application} {plan.Version}.",
@@ -257,7 +261,7 @@ internal sealed class HandoverPlanner(
         {
             var key = new ReleaseKey(application, plan.Version!);
             plan = await comparison.PlanExportAsync(key, request with { Plan = plan }, cancellation);
-            return state.Plan(key, WarnOfGateway(application, firewall.WarnOfAddresses(key, plan)));
+            return state.Plan(key, WarnOfGateway(application, plan));
         }
         // A switch renames the folder, and the next boot would mount that file system into another version's.
         if (ImportedData.Of(default, plan) is { Kind: not ServerKind.Postgresql } data && FindMountIn(data.Paths) is { } mount)

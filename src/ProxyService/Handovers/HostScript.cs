@@ -97,6 +97,7 @@ internal sealed class HostScript(
             ["VM_UNIT"] = request.Plan?.Unit,
             ["VM_PORT"] = $"{request.Port}",
             ["VM_ORIGIN_UNIT"] = origin?.Plan.Unit,
+            ["VM_ORIGIN_LISTENERS"] = string.Join(' ', origin?.Listeners ?? []),
             ["VM_ORIGIN_VERSION"] = origin?.Version.ToString(),
         };
         if (release is not null)

@@ -12,13 +12,6 @@ internal sealed record ImportedServer(IReadOnlyList<IPEndPoint>? Listeners, bool
     public bool HasNamedAddresses =>
         Listeners?.Select(name => name.Address).Except([IPAddress.Any, IPAddress.IPv6Any]).All(IPAddress.IsLoopback) == false;
 
-    /// <summary>What the export of a later version may open; null for nothing.</summary>
-    public string? ExportWarning =>
-        HasNamedAddresses
-            ? $"The host listens only at {string.Join(", ", Listeners!)}. The service gets the release's addresses, "
-                + "which may be all. Check them in its configuration afterwards."
-            : null;
-
     /// <summary>Null for a service without a recipe.</summary>
     public static ImportedServer? Of(HostPlan plan, IEnumerable<string>? listeners = null) =>
         plan.Variables is { Count: > 0 }

@@ -67,6 +67,7 @@ internal sealed class ProcessActions(FleetDeployment deployment, IReadOnlyList<G
         var request = new HandoverRequest(HandoverKind.Restart, _key.Version)
         {
             DrainSeconds = _times.DrainLimit().RequestSeconds,
+            Accept = work.Consent.NamesOrNull,
         };
         if (withGates)
             request = request with

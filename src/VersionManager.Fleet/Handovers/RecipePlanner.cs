@@ -14,7 +14,8 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
         NodeInfo info = await node.RefreshAsync(cancellation).ConfigureAwait(false);
         RecipeFile file = ReadProgram(node, NodeArchitecture.Find(info.Architecture ?? "") ?? NodeArchitecture.Amd64);
         var program = new HostProgram($"{node.Connection.Layout.StateFolder}/recipes", file.Sha256);
-        string script = program.Find + PassConsent(request) + await NameGuestAsync(request).ConfigureAwait(false) + request.Script;
+        string script =
+            program.Find + PassConsent(request) + await NameGuestAsync(request).ConfigureAwait(false) + request.Script;
         try
         {
             return await AskAsync(script).ConfigureAwait(false);

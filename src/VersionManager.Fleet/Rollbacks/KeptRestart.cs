@@ -89,7 +89,11 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
 
     private async Task HandOverAsync(VmNode node, Version version)
     {
-        var request = new HandoverRequest(HandoverKind.Restart, version) { ObserveSeconds = 0 };
+        var request = new HandoverRequest(HandoverKind.Restart, version)
+        {
+            ObserveSeconds = 0,
+            Accept = work.Consent.NamesOrNull,
+        };
         PlannedHandover planned = await PlannedHandover
             .OfAsync(node, plan.Application, request, work.Cancellation)
             .ConfigureAwait(false);

@@ -70,7 +70,22 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
     public async Task<bool> AllowsRemovalAsync(string application, NodeReference node)
     {
         TrafficSurvey survey = await TrafficSurvey.AskAsync(work, [node], application, []).ConfigureAwait(false);
-        return work.Allows(application, await FindLeftWritesAsync(survey).ConfigureAwait(false));
+        Finding[] left = await FindLeftWritesAsync(survey).ConfigureAwait(false);
+        return work.Allows(application, [.. left, .. await FindStartLossAsync(survey).ConfigureAwait(false)]);
+    }
+
+    // The next start of a removed guest loses what a restart would. A node that cannot plan one has no process to protect.
+    private async Task<IEnumerable<Finding>> FindStartLossAsync(TrafficSurvey survey)
+    {
+        var restart = new HandoverRequest(HandoverKind.Restart, version) { Accept = [nameof(Harm.Loss)] };
+        SurveyResult<HostPlan> plans = await work.AskAsync(
+                from node in survey.Nodes
+                where node.Traffic is { IsExclusive: true } traffic && traffic.Active == version
+                select node.Node,
+                (node, timeout) => node.Client.PlanHandoverAsync(survey.Application, restart, timeout)
+            )
+            .ConfigureAwait(false);
+        return plans.Responses.SelectMany(response => response.Value.Findings ?? []);
     }
 
     private async Task<Finding[]> FindLeftWritesAsync(TrafficSurvey survey) =>

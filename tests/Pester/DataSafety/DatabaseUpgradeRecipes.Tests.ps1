@@ -21,7 +21,7 @@ BeforeAll {
 
 AfterAll { Get-VmNode 3>$null | Disconnect-VmNode }
 
-foreach ($part in 'Redis', 'RedisSentinel', 'Mysql', 'Etcd') {
+foreach ($part in 'Redis', 'RedisAddresses', 'RedisSentinel', 'Mysql', 'Etcd') {
     Describe $part -Tag DataSafety -Skip:$lacksNewer { . "$PSScriptRoot/DatabaseUpgrade/$part.ps1" }
 }
 Describe 'Mariadb' -Tag DataSafety { . "$PSScriptRoot/DatabaseUpgrade/Mariadb.ps1" }

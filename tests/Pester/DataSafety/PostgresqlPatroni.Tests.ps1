@@ -61,9 +61,19 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
         Get-ChildItem $import.Path -File | Select-String replicator-password | Should -BeNullOrEmpty
     }
 
+    It 'refuses a restart that would empty an unlogged table' {
+        Invoke-Sql (Get-Client) 'CREATE UNLOGGED TABLE visits AS SELECT 1 AS id'
+        { $nodes[0] | Restart-AppVersion @on 6>$null } | Should -Throw '*-Accept RestartEmptiesUnlogged*'
+        { $nodes[0] | Remove-VmGuest @on -Version 1.0 } | Should -Throw '*-Accept RestartEmptiesUnlogged*'
+        Invoke-Sql (Get-Client) 'TABLE visits' | Should -Be 1
+        Invoke-Sql (Get-Client) 'ALTER TABLE visits SET LOGGED'
+    }
+
     It 'restarts its leader without a failover' {
         $null = $nodes[0] | Restart-AppVersion @on -ObserveSec 0 6>$null
         Assert-Serving 1.0
+        Invoke-Sql (Get-Client) 'TABLE visits' | Should -Be 1
+        Invoke-Sql (Get-Client) 'DROP TABLE visits'
     }
 
     It 'returns to its units' {

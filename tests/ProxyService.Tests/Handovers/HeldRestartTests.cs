@@ -3,6 +3,7 @@ using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath.Routes;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Tests.Cutovers;
@@ -110,6 +111,32 @@ public sealed class HeldRestartTests
         foreach (string route in new[] { Route + "/plan", Route })
             Assert.Contains(reason, (await node.RefusalAsync("POST", route, request)).Title, StringComparison.Ordinal);
         Assert.Equal(One.Version, node.Open());
+    }
+
+    [Theory]
+    [InlineData("patroni/membership data/base/5/16384_init", true)]
+    [InlineData("patroni/membership data/base/5/16384_init data/standby.signal", false)]
+    [InlineData("patroni/membership data/base/5/16384", false)]
+    [InlineData("data/base/5/16384_init", false)]
+    public async Task Restart_OfPatronisLeaderWithUnloggedTables_NeedsConsent(string files, bool isRefused)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(Release(One));
+        await node.UntilOpenAsync(One);
+        foreach (string file in files.Split(' ').Select(name => Path.Join(node.Get<FolderGrants>().StateOf(One)[0], name)))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+            File.Create(file).Dispose();
+        }
+
+        (_, byte[] plan) = await node.SendAsync("POST", $"{Route}/plan", Restart);
+
+        Assert.Equal(
+            isRefused,
+            System.Text.Encoding.UTF8.GetString(plan).Contains("-Accept RestartEmptiesUnlogged", StringComparison.Ordinal)
+        );
+        string request = isRefused ? """{"kind":"Restart","accept":["RestartEmptiesUnlogged"]}""" : Restart;
+        Assert.Equal(HandoverStatus.Succeeded, (await RunAsync(node, request)).State);
     }
 
     [Fact]

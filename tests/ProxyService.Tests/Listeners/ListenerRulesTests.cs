@@ -49,10 +49,10 @@ public sealed class ListenerRulesTests
     [InlineData("127.0.0.1 ::1", false)]
     [InlineData("0.0.0.0 ::", false)]
     [InlineData("127.0.0.1 10.0.0.1", true)]
-    public void ExportWarning_ImportedAddresses_IsOnlyForAList(string imported, bool warns) =>
+    public void HasNamedAddresses_ImportedAddresses_IsOnlyForAList(string imported, bool expected) =>
         Assert.Equal(
-            warns,
-            new ImportedServer([.. Parse(imported).Select(each => new IPEndPoint(each, 1))], false).ExportWarning is not null
+            expected,
+            new ImportedServer([.. Parse(imported).Select(each => new IPEndPoint(each, 1))], false).HasNamedAddresses
         );
 
     [Theory]

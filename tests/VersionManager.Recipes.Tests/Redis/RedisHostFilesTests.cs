@@ -42,6 +42,17 @@ public sealed class RedisHostFilesTests
         Assert.Equal("# own\nbind a b\nDir /a\nport 2\n", ConfigEdits.ReturnedSentinel(Own, "# guest\nbind *\ndir /b\nport 2\n"));
     }
 
+    [Theory]
+    [InlineData("bind * -::*", "127.0.0.1:1 10.0.0.1:1 [::1]:1 0.0.0.0:2", "bind 127.0.0.1 10.0.0.1 -::1")]
+    [InlineData("bind \"*\"", "10.0.0.1:1", "bind 10.0.0.1")]
+    [InlineData("bind * -::*", "0.0.0.0:1 [::1]:1", "bind 0.0.0.0 -::1")]
+    [InlineData("bind * -::*", "0.0.0.0:1 [::]:1", "bind * -::*")]
+    [InlineData("bind *", "127.0.0.1:1", "bind *")]
+    [InlineData("bind *", "", "bind *")]
+    [InlineData("bind 127.0.0.1", "10.0.0.1:1", "bind 127.0.0.1")]
+    public void Bind_OfANewService_IsNoWiderThanTheImportedList(string guest, string imported, string expected) =>
+        Assert.Equal($"port 1\n{expected}\n", ConfigEdits.WithImportedBind($"port 1\n{guest}\n", new(imported), 1));
+
     [Fact]
     public void WithoutUsers_Requirepass_Stays() =>
         Assert.Equal("requirepass a\n# user b off\n", ConfigEdits.WithoutUsers("requirepass a\nuser b off\n"));

@@ -48,7 +48,10 @@ internal sealed class Export(Hook hook) : IExport
             : null
         );
         string[] taken = ExportedRelease.IsUnfinished ? [] : [.. _new.Paths.Where(HostFiles.Exists)];
-        var facts = new ExportFacts(member, service, _origin, _originUnit, IsImported, taken);
+        var facts = new ExportFacts(member, service, _origin, _originUnit, IsImported, taken)
+        {
+            Listeners = ImportedListeners.Of(hook),
+        };
         (HostPlan plan, List<Finding> findings) =
             IsOrigin || Succeeds ? facts.DecideReturn() : facts.DecideNew(_new, ExportFolder.Observe(_state, _new.Name));
         if (Succeeds)
@@ -67,7 +70,7 @@ internal sealed class Export(Hook hook) : IExport
         yield return new InstallFile(
             _new.OptionsFile,
             "600",
-            () => RawText.From(NewService.Format(NewService.OptionsOf(member!, _state, IsImported)))
+            () => RawText.From(NewService.Format(NewService.OptionsOf(member!, _state, IsImported, ImportedListeners.Of(hook))))
         );
         yield return new InstallUnit(Systemd.FileOf(_new.Unit), () => _new.Describe(member!, _state));
     }

@@ -28,6 +28,8 @@ internal sealed record ExportFacts(
         "The host has no systemd, so nothing starts the member after a reboot."
     );
 
+    public ImportedListeners Listeners { get; init; } = new();
+
     /// <summary>For the imported version.</summary>
     public (HostPlan Plan, List<Finding> Findings) DecideReturn()
     {
@@ -47,7 +49,7 @@ internal sealed record ExportFacts(
     public (HostPlan Plan, List<Finding> Findings) DecideNew(NewService service, ExportFolder folder)
     {
         (Account account, string program) = (Member.Process.Account, Member.Process.Program);
-        MemberOptions options = NewService.OptionsOf(Member, folder.Target, IsImported);
+        MemberOptions options = NewService.OptionsOf(Member, folder.Target, IsImported, Listeners);
         List<Finding> findings =
         [
             .. Existing.Select(path => HostRules.Occupied.Of(path)),

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hosts;
 
@@ -15,9 +16,11 @@ internal sealed partial record NewService(string Application, string Version)
     public string[] Paths => [Systemd.FileOf(Unit), OptionsFile];
 
     /// <summary>With this cluster state, etcd does not start empty if its data is missing.</summary>
-    public static MemberOptions OptionsOf(RunningMember member, string state, bool isImported) =>
+    public static MemberOptions OptionsOf(RunningMember member, string state, bool isImported, ImportedListeners listeners) =>
         MemberOptions.Parse([
             .. member.Options.Lines,
+            .. Narrow(member.Options, MemberOptions.ClientUrls, listeners),
+            .. Narrow(member.Options, MemberOptions.PeerUrls, listeners),
             $"ETCD_DATA_DIR={state}{(isImported ? "" : "/data")}",
             "ETCD_INITIAL_CLUSTER_STATE=existing",
         ]);
@@ -40,6 +43,17 @@ internal sealed partial record NewService(string Application, string Version)
             "TimeoutStartSec=infinity",
             "LimitNOFILE=65536"
         );
+
+    private static string[] Narrow(MemberOptions options, string name, ImportedListeners listeners)
+    {
+        if (
+            options.EndpointOf(name) is not { Host: "0.0.0.0" or "[::]", Port: int port }
+            || listeners.At(port) is not [_, ..] list
+        )
+            return [];
+        IEnumerable<string> urls = list.Select(address => $"{options.SchemeOf(name)}://{new IPEndPoint(address, port)}");
+        return [$"{name}={string.Join(',', urls)}"];
+    }
 
     [GeneratedRegex("""["\\`$]""")]
     private static partial Regex Special();

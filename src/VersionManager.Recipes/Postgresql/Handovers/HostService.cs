@@ -44,7 +44,10 @@ internal sealed record HostService(string Bin, string Data, string Config, strin
         lines.FirstOrDefault(line => !line.Contains("skipping missing configuration file", StringComparison.Ordinal));
 
     public static bool HasUnloggedTables(string data) =>
-        Host.Command("find", "base", "-ignore_readdir_race", "-name", "*_init", "-print", "-quit").In(data).TryText() is [_, ..];
+        Host.Command("find", "-L", "base", "pg_tblspc", "-ignore_readdir_race", "-name", "*_init", "-print", "-quit")
+            .In(data)
+            .TryText()
+            is [_, ..];
 
     /// <summary>The process id that a killed guest left may belong to another process of the host.</summary>
     public static void RemoveStaleLock(string data)

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Redis.Instance;
 
 namespace VersionManager.Recipes.Redis.Handovers;
@@ -35,6 +36,18 @@ internal static partial class ConfigEdits
                 : bindsAll && name == "bind" ? "bind *\n"
                 : line
         );
+
+    /// <summary>Replaces a wildcard with the imported addresses. Those of IPv6 are optional, as in the stock file.</summary>
+    public static string WithImportedBind(string raw, ImportedListeners listeners, int port)
+    {
+        string[] words =
+        [
+            .. listeners.At(port).Select(address => $"{address}").Select(word => word.Contains(':') ? $"-{word}" : word),
+        ];
+        if (words is [] || !Bind.IsWildcard(HostConfig.Parse(raw)["bind"] ?? "*"))
+            return raw;
+        return Append(Keep(raw, name => name != "bind"), $"bind {string.Join(' ', words)}");
+    }
 
     /// <summary>The guest's state, with the paths, addresses and comments of the host's file.</summary>
     public static string ReturnedSentinel(string host, string guest)

@@ -108,7 +108,7 @@ internal sealed class Export(Hook hook) : IExport
     }
 
     // The guest has stopped, so its role can no longer change.
-    private static void KeepRole(Destination to)
+    private void KeepRole(Destination to)
     {
         (Service service, StateFolder state) = (to.Service, to.Service.State);
         string WithRole(string text) =>
@@ -122,7 +122,10 @@ internal sealed class Export(Hook hook) : IExport
         if (to.IsOrigin)
             new EditFile(file, null, host => ConfigEdits.ReturnedSentinel(host, guest)) { Unit = to.SentinelUnit }.Apply();
         else
-            HostFiles.Write(file, guest);
+        {
+            int port = HostConfig.Parse($"port 26379\n{guest}").Port;
+            HostFiles.Write(file, ConfigEdits.WithImportedBind(guest, ImportedListeners.Of(hook), port));
+        }
     }
 
     private static SettingAdapter AdapterOf(Destination to)
@@ -261,7 +264,8 @@ internal sealed class Export(Hook hook) : IExport
             {
                 (ServerFacts server, HostConfig config, _) = RequireGuest(to);
                 HostFiles.Write(to.AclFile, ConfigEdits.Join(server.Users));
-                HostFiles.Write(service.Config, to.Configure(server, config, Probe.OfDefaults(service, config)));
+                string text = to.Configure(server, config, Probe.OfDefaults(service, config));
+                HostFiles.Write(service.Config, ConfigEdits.WithImportedBind(text, ImportedListeners.Of(hook), server.Port));
                 version = server.Info.Release;
             }
         );
