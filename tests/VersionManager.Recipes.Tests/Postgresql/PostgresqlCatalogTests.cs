@@ -138,9 +138,16 @@ public sealed class PostgresqlCatalogTests
 
     [Theory]
     [InlineData(15, "ReservedSchema")]
-    [InlineData(16, "SystemUserColumnInUse SystemUserColumn ReservedSchema StoredLexemes GeneratedLexemes")]
+    [InlineData(16, "SystemUserColumnInUse SystemUserColumn ReservedSchema")]
     public void Database_Hazards_DependOnTheTarget(int major, string ids) =>
         Expect($"PauseCopyTooLarge ReplicaTrigger ReplicaRule ReplicaEventTrigger {ids}", Database(Shop, major));
+
+    [Theory]
+    [InlineData(14, "StoredLexemes GeneratedLexemes")]
+    [InlineData(17, "")]
+    [InlineData(18, "StoredLexemes GeneratedLexemes")]
+    public void Database_Lexemes_MatterOnlyWithOtherStemmers(int major, string ids) =>
+        Expect(ids, Database(Empty with { StoredLexemes = ["t.kept"], GeneratedLexemes = ["t.words"] }, major));
 
     [Fact]
     public void Database_SingleHazards_HaveThresholds()

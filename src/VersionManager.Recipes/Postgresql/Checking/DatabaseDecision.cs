@@ -128,8 +128,12 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
             ),
         ];
 
-    private Finding[] Lexemes(Rule rule, List<string> columns) =>
-        rule.When(columns.Count > 0 && _major != facts.Source.Major, _major, columns);
+    private Finding[] Lexemes(Rule rule, List<string> columns)
+    {
+        // These versions all have the stemmers of Snowball 2.2.0.
+        bool stemsAlike = _major == facts.Source.Major || (_major, facts.Source.Major) is (>= 15 and <= 17, >= 15 and <= 17);
+        return rule.When(columns.Count > 0 && !stemsAlike, _major, columns);
+    }
 
     private IEnumerable<Finding> Notes()
     {
