@@ -47,6 +47,20 @@ public sealed class RoleCodeTests
         Assert.False(Consent.Parse("CodeRunsAsSuperuser:app").Refuses(finding));
     }
 
+    [Theory]
+    [InlineData(15, Large, "", true)]
+    [InlineData(15, Large, "CodeRunsAsSuperuser:app", false)]
+    [InlineData(15, 8192, "", false)]
+    [InlineData(16, Large, "", false)]
+    public void Findings_UpgradeWhoseRollbackWillBeRefused_SaysSo(int from, long bytes, string accepted, bool warns)
+    {
+        CopyFacts facts = Facts(from, 18, Indexed with { Bytes = bytes }) with { Consent = Consent.Parse(accepted) };
+
+        IEnumerable<Finding> findings = new CopyDecision(facts, CopyMethod.Physical).Findings();
+
+        Assert.Equal(warns, findings.Any(finding => finding.Id == RoleCodeDecision.RollbackRunsCode.Id));
+    }
+
     [Fact]
     public void Findings_RebuildOfAnOldFollower_CountsChecks() =>
         Assert.Single(Decide(Facts(18, 15, Indexed with { Kind = CodeKind.Check }) with { IsRebuild = true }).Findings());

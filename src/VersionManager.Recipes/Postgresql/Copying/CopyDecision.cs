@@ -91,7 +91,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
     public Counters Limits() => new(Limit(Trait.TransactionId, "transaction_ids"), Limit(Trait.LargeObject, "object_ids"));
 
     public IEnumerable<Finding> Findings() =>
-        [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings(), .. Code.Findings()];
+        [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings(), .. Code.Findings(), .. Code.RollbackFindings()];
 
     private static IEnumerable<KnownBug> Affecting(BugRole role, int version, BugAction action) =>
         KnownBugs.All.Where(bug => bug.Role == role && bug.Action == action && bug.Affects(version));

@@ -15,6 +15,11 @@ internal sealed class RoleCodeDecision(CopyFacts facts, CopyMethod method)
         "({remedy})"
     );
 
+    public static readonly Rule RollbackRunsCode = Rule.Warning(
+        Harm.None,
+        "A rollback that copies everything will be refused, because {cause}."
+    );
+
     private const int FirstApplyingAsOwner = 160000;
 
     /// <summary>The tables that the pause copies, because replication would run their code as a superuser.</summary>
@@ -41,6 +46,15 @@ internal sealed class RoleCodeDecision(CopyFacts facts, CopyMethod method)
     }
 
     public IEnumerable<Finding> Findings() => facts.Code.GroupBy(code => code.Database).SelectMany(Judge);
+
+    /// <summary>What only the way back will refuse. The operator should know that before the upgrade.</summary>
+    public IEnumerable<Finding> RollbackFindings()
+    {
+        CopyFacts back = facts with { SourceVersion = facts.TargetVersion, TargetVersion = facts.SourceVersion };
+        return from finding in new RoleCodeDecision(back, CopyMethod.Logical).Findings().Except(Findings())
+            where facts.IsForward && facts.Consent.Refuses(finding)
+            select RollbackRunsCode.Of(finding.Message);
+    }
 
     private static string[] Authors(IEnumerable<RoleCode> code) =>
         [.. code.Select(each => each.Author).Distinct().Order(StringComparer.Ordinal)];
