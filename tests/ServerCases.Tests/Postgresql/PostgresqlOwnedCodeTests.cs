@@ -30,6 +30,16 @@ public sealed class PostgresqlOwnedCodeTests(PostgresqlOwnedCodeTests.Story stor
     [InlineData("physical")]
     public void Switch_EnforcesTheChecksAfterwards(string step) => story.AssertFailed($"{step} check", "of_superuser_way_check");
 
+    [Theory]
+    [InlineData("logical")]
+    [InlineData("back")]
+    [InlineData("physical")]
+    public void Switch_KeepsTheConstraints(string step)
+    {
+        story.AssertContains($"{step} constraints", "inherited|child|t|f|1|2|", "violated|parent|f|t|0|2|");
+        Assert.Equal(story["first constraints"].Lines, story[$"{step} constraints"].Lines);
+    }
+
     [Fact]
     public void Precopy_CodeAddedAfterTheCheck_IsRefused() => story.AssertFailed("late", "CodeRunsAsSuperuser:app");
 
@@ -41,6 +51,11 @@ public sealed class PostgresqlOwnedCodeTests(PostgresqlOwnedCodeTests.Story stor
                 (SELECT count(*) FROM app.unlogged), (SELECT count(*) FROM app.summary)
             """;
 
+        private const string Constraints = """
+            SELECT conname, relname, convalidated, conislocal, coninhcount, relchecks, obj_description(k.oid, 'pg_constraint')
+            FROM pg_constraint k JOIN pg_class c ON c.oid = conrelid WHERE contype = 'c' ORDER BY 1, 2
+            """;
+
         protected override async Task PlayAsync()
         {
             await Application.StartWithQuickLoginAsync(
@@ -48,6 +63,7 @@ public sealed class PostgresqlOwnedCodeTests(PostgresqlOwnedCodeTests.Story stor
                 Psql.Release("2.0", Programs.Newer())
             );
             await Older.SqlAsync(Psql.Include("owned-code.sql"));
+            await RecordSqlAsync("first constraints", Constraints);
             Cutover late = Application.BeginCutover("2.0");
             Record("check", await late.RunAsync("check"));
             await Older.SqlAsync("SET ROLE app; CREATE INDEX late ON app.checked (id) WHERE app.tell('late') <> ''");
@@ -65,6 +81,7 @@ public sealed class PostgresqlOwnedCodeTests(PostgresqlOwnedCodeTests.Story stor
         {
             await SwitchAsync(version, method, $"INSERT INTO of_superuser VALUES ('{step}'); SET ROLE app; CALL app.write()");
             await RecordSqlAsync($"{step} rows", Counts);
+            await RecordSqlAsync($"{step} constraints", Constraints);
             await RecordSqlAsync($"{step} check", "INSERT INTO of_superuser VALUES ('')");
             Record($"{step} ran", PostgresqlForeignCodeTests.Told(Older.Log + Newer.Log));
         }

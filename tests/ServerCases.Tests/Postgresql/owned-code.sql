@@ -26,6 +26,14 @@ CREATE TABLE app.checked (id serial PRIMARY KEY, way text CHECK (app.tell(way) <
 -- A dump adds this check after the rows.
 CREATE FUNCTION app.accepts(app.checked) RETURNS boolean LANGUAGE plpgsql AS $$BEGIN RETURN app.tell('whole') <> ''; END$$;
 ALTER TABLE app.checked ADD CHECK (app.accepts(checked));
+COMMENT ON CONSTRAINT checked_check ON app.checked IS 'whole';
+-- It adds these after the rows too, and a child inherits them.
+CREATE TABLE app.parent (way text, valid boolean);
+CREATE TABLE app.child () INHERITS (app.parent);
+INSERT INTO app.child VALUES ('inherited', false);
+CREATE FUNCTION app.admits(way text, app.parent) RETURNS boolean LANGUAGE plpgsql AS $$BEGIN RETURN app.tell(way) <> ''; END$$;
+ALTER TABLE app.parent ADD CONSTRAINT inherited CHECK (NOT valid AND app.admits(way, NULL)),
+    ADD CONSTRAINT violated CHECK (app.tell(way) = '') NOT VALID;
 CREATE TABLE app.typed (id serial PRIMARY KEY, way app.told, ways app.told[]);
 CREATE TABLE app.generated (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, way text, copy text GENERATED ALWAYS AS
     (app.inlined(way)) STORED, words tsvector GENERATED ALWAYS AS (to_tsvector('english', way || ' added')) STORED);

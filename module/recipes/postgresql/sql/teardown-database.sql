@@ -21,7 +21,7 @@ WHERE nspname = 'vmproxy_cutover' AND rolsuper AND to_regclass('vmproxy_cutover.
     \endif
     SELECT 'CALL vmproxy_cutover.resume_checks()' WHERE to_regproc('vmproxy_cutover.resume_checks') IS NOT NULL \gexec
 
-DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_start;
+    DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_start;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_rewrite;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_ddl;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_drop;
