@@ -9,7 +9,7 @@ internal static class UnsavedFiles
     public static readonly Rule FilesInMemory = Rule.Warning(
         Harm.Loss,
         "{version} has written files to {folders} on {nodes}. They are only in memory, and the next process would not have them.",
-        "Copy them with Invoke-VmGuest, and name their folders in the release's State. Name folders of disposable files in its Scratch."
+        "Copy them with Invoke-VmGuest, and name their folders in the release's State, or Scratch if they are disposable."
     );
 
     /// <summary>The findings for versions that a command is about to stop, restart or replace.</summary>

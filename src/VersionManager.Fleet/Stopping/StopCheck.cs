@@ -70,22 +70,28 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Fle
     public async Task<bool> AllowsRemovalAsync(string application, NodeReference node)
     {
         TrafficSurvey survey = await TrafficSurvey.AskAsync(work, [node], application, []).ConfigureAwait(false);
-        Finding[] left = await FindLeftWritesAsync(survey).ConfigureAwait(false);
-        return work.Allows(application, [.. left, .. await FindStartLossAsync(survey).ConfigureAwait(false)]);
+        return work.Allows(application, await FindLeftWritesAsync(survey).ConfigureAwait(false))
+            && await AllowsNextStartAsync(survey).ConfigureAwait(false);
     }
 
-    // The next start of a removed guest loses what a restart would. A node that cannot plan one has no process to protect.
-    private async Task<IEnumerable<Finding>> FindStartLossAsync(TrafficSurvey survey)
+    // The next start of a removed guest loses what a restart would. Obstacles that no consent lifts concern only a restart.
+    private async Task<bool> AllowsNextStartAsync(TrafficSurvey survey)
     {
-        var restart = new HandoverRequest(HandoverKind.Restart, version) { Accept = [nameof(Harm.Loss)] };
-        SurveyResult<HostPlan> plans = await work.AskAsync(
-                from node in survey.Nodes
-                where node.Traffic is { IsExclusive: true } traffic && traffic.Active == version
-                select node.Node,
-                (node, timeout) => node.Client.PlanHandoverAsync(survey.Application, restart, timeout)
-            )
-            .ConfigureAwait(false);
-        return plans.Responses.SelectMany(response => response.Value.Findings ?? []);
+        IEnumerable<NodeReference> active =
+            from node in survey.Nodes
+            where node.Traffic.NeedsCutover() && node.Traffic!.Active == version
+            select node.Node;
+        var lenient = await PlanAsync(active, work.Consent.With(Harm.Loss)).ConfigureAwait(false);
+        IEnumerable<NodeReference> warned = from each in lenient.Responses where each.Value.Warnings is [_, ..] select each.Node;
+        var strict = await PlanAsync(warned, work.Consent).ConfigureAwait(false);
+        work.Fail(strict.Failures);
+        return strict.Failures is [];
+
+        Task<SurveyResult<HostPlan>> PlanAsync(IEnumerable<NodeReference> nodes, Consent consent)
+        {
+            var restart = new HandoverRequest(HandoverKind.Restart, version) { Accept = consent.NamesOrNull };
+            return work.AskAsync(nodes, (node, timeout) => node.Client.PlanHandoverAsync(survey.Application, restart, timeout));
+        }
     }
 
     private async Task<Finding[]> FindLeftWritesAsync(TrafficSurvey survey) =>
