@@ -188,8 +188,8 @@ internal static class Program
         string Read(string name) => File.ReadAllText($"{folder}/{name}.pem");
     }
 
-    // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:loopback][:after-ADDRESS] tcp/7000=App[:screened][:ip4]" in any
-    // order. "-" for none. "+App:..." holds its clients.
+    // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:loopback][:after-ADDRESS] tcp/7000=App[:screened][:ip4]"
+    // in any order. "-" for none. "+App:..." holds its clients.
     private static RouteTable Parse(string text)
     {
         List<RouteApplication> applications = [];

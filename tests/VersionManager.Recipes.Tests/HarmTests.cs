@@ -7,7 +7,8 @@ using static VersionManager.Recipes.Tests.Declarations;
 
 namespace VersionManager.Recipes.Tests;
 
-/// <summary>No harmful finding passes a hook or a plan without consent. <see cref="ManualTests"/> pins each rule's harm.</summary>
+/// <summary>No harmful finding passes a hook or a plan without consent. <see cref="ManualTests"/> pins each rule's
+/// harm.</summary>
 public sealed partial class HarmTests
 {
     private static readonly Finding[] Harmful =

@@ -5,7 +5,10 @@ function Get-EtcdRelease {
     Set-Content -Path (Join-Path $Tree 'hosts') -Value $Demo.Hosts.ForEach('Address')
     @{
         Recipe      = 'etcd'
-        Environment = @{ ETCD_BIN = Get-DemoProgram -Demo $Demo -Version $Version; ETCD_LISTEN_CLIENT_URLS = 'http://0.0.0.0:2379' }
+        Environment = @{
+            ETCD_BIN                = Get-DemoProgram -Demo $Demo -Version $Version
+            ETCD_LISTEN_CLIENT_URLS = 'http://0.0.0.0:2379'
+        }
         # All members restore at once on this machine. The workload's clients wait up to a minute.
         MaxPause    = [timespan]::FromSeconds(50)
     }

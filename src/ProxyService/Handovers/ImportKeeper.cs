@@ -9,8 +9,8 @@ using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Updates imported services' data paths, units and address filters: at startup, and after each change of versions, guests or
-/// handovers.</summary>
+/// <summary>Updates imported services' data paths, units and address filters: at startup, and after each change of versions,
+/// guests or handovers.</summary>
 internal sealed class ImportKeeper(
     DataPaths paths,
     StandInUnits units,

@@ -33,7 +33,8 @@ public abstract class NodeCmdlet : VmCmdlet
     /// <summary>Whether objects are written as they arrive instead of in node order.</summary>
     private protected virtual bool Interleaves => false;
 
-    /// <summary>The harmful findings that the operator has accepted. A cmdlet that has any takes them as <c>-Accept</c>.</summary>
+    /// <summary>The harmful findings that the operator has accepted. A cmdlet that has any takes them as
+    /// <c>-Accept</c>.</summary>
     private protected virtual Consent Consent => Consent.None;
 
     /// <summary>The activity that the progress display shows.</summary>

@@ -8,7 +8,8 @@ namespace VersionManager.Contracts.Findings;
 /// </summary>
 public sealed partial class Consent
 {
-    /// <summary>The setting, or variable of a release, with the names that hold for every command and automatic cutover.</summary>
+    /// <summary>The setting, or variable of a release, with the names that hold for every command and automatic
+    /// cutover.</summary>
     public const string Setting = "ACCEPT_FINDINGS";
 
     private readonly SortedSet<string> _names;

@@ -57,7 +57,8 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
             "firewall-cmd --reload",
         ];
 
-    // A client that bypasses the input hook is led through the rules of 'ufw allow', which open no more than for a host's program.
+    // A client that bypasses the input hook is led through the rules of 'ufw allow', which open no more than for a host's
+    // program.
     private string[] OfUfw(string family)
     {
         (string ufw, string toGuest) = ($"ufw{family}", $"-A ufw{family}-before-forward -o {LinksOfIptables} -m conntrack");

@@ -175,6 +175,7 @@ public enum NodeErrorKind
     /// <summary>A database upgrade cannot start, and has changed nothing.</summary>
     DatabaseUpgradeRefused,
 
-    /// <summary>The command could lose data, change access or give wrong results, and the operator has not accepted that.</summary>
+    /// <summary>The command could lose data, change access or give wrong results, and the operator has not accepted
+    /// that.</summary>
     HarmNotAccepted,
 }

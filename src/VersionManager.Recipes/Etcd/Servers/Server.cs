@@ -29,7 +29,8 @@ internal sealed class Server : IDisposable
 
     public bool IsRunning => Attempt.Succeeds(RequireRunning);
 
-    /// <summary>A member on another node. If client ports are local, it is asked at its peer port, which has the API too.</summary>
+    /// <summary>A member on another node. If client ports are local, it is asked at its peer port, which has the API
+    /// too.</summary>
     public static Server OfMember(Options options, string host) => new(options, host, usesPeerPort: !options.AdmitsOtherHosts);
 
     public void RequireRunning()

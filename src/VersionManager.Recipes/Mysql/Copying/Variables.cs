@@ -53,7 +53,8 @@ internal sealed record Variables(
             StateFolder.Load(state.Stated)
         );
 
-    /// <summary>The folder of the binary log, unless that is the data directory. MariaDB names that by a link inside it.</summary>
+    /// <summary>The folder of the binary log, unless that is the data directory. MariaDB names that by a link inside
+    /// it.</summary>
     public string? LogFolder =>
         Path.GetDirectoryName(Now.GetValueOrDefault("log_bin_basename")) is ['/', ..] folder
         && !$"{Now["datadir"]}/".StartsWith($"{folder}/", StringComparison.Ordinal)

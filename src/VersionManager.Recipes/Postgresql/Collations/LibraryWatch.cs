@@ -21,7 +21,8 @@ internal sealed class LibraryWatch(Options options)
     public static bool IsAccepted(Options options, Rule rule) =>
         options.Accepts(CollationDecision.Accepted) || options.Hook.Consent.Accepts(rule);
 
-    /// <summary>Logs a warning once, and keeps it for the health and check hooks. The start or the health hook judges it.</summary>
+    /// <summary>Logs a warning once, and keeps it for the health and check hooks. The start or the health hook judges
+    /// it.</summary>
     public static void Warn(Options options, Finding warning)
     {
         if (Files.ReadOrEmpty(RepairStatus.WarningFile) == $"{warning}")
