@@ -37,8 +37,9 @@ public sealed record GuestSpec(
     public bool IsOneOff { get; init; }
 
     /// <summary>What <see cref="ApplicationUser.HasPrivateFiles"/> says. A guest's manifest loses its list of files.</summary>
+    /// <remarks>A damaged stored file is reported only after its records have been made.</remarks>
     [JsonIgnore]
-    public bool HasPrivateFiles { get; } = Manifest.HasOwnUser() && Manifest.HasPrivateFiles();
+    public bool HasPrivateFiles { get; } = Manifest is { Files: not null } && Manifest.HasOwnUser() && Manifest.HasPrivateFiles();
 
     /// <summary>The application's name, or its <see cref="ShadowName"/>.</summary>
     public string Application => Shadow is null ? Manifest.Application : ShadowName.Of(Manifest.Application);

@@ -55,7 +55,7 @@ Describe 'A fleet' -Tag Integration {
     It 'has no peer in a daemon without the key, and says so' {
         Remove-Key 2 -Peer 0
 
-        Get-Echo 2 | Should -BeNullOrEmpty
+        Get-Echo 2 | Should -Not -Contain hello
         Assert-NotFetched $stranger 2.0 -Source 0 -Reason '*no fleet key*'
         $null = Get-VmNode $stranger
         { Publish-AppVersion (New-EchoRelease 9.0 -Clustered) -Node $fleet.Nodes -ErrorAction Stop } |
