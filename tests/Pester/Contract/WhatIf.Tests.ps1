@@ -32,7 +32,8 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
 
     It 'says the plan for every node and does nothing' {
         if ($Name -in 'Publish-AppVersion', 'Invoke-AppUpgrade', 'Test-AppRelease', 'Import-AppVersion') {
-            $null = New-AppRelease $folder sourcerouter 2.0 run -Force
+            $state = $Name -eq 'Import-AppVersion' ? @{ State = '/var/lib/sourcerouter' } : @{}
+            $null = New-AppRelease $folder sourcerouter 2.0 run -Force @state
         }
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused sourcerouter }
