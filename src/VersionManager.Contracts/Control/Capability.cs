@@ -157,11 +157,11 @@ public static class Capability
     /// <summary>Supports the single strategy.</summary>
     public const string SingleStrategy = "single-strategy";
 
-    /// <summary>Keeps an imported unit's address filter, variables and other restrictions.</summary>
-    public const string UnitRestrictions = "unit-restrictions";
-
     /// <summary>Traces a probe through the relay, and serves <c>/v1/traces</c>.</summary>
     public const string Traces = "traces";
+
+    /// <summary>Keeps an imported unit's address filter, variables and other restrictions.</summary>
+    public const string UnitRestrictions = "unit-restrictions";
 
     /// <summary>Lets gateways serve reads by majority.</summary>
     public const string Voting = "voting";

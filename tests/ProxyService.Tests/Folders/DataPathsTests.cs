@@ -202,7 +202,7 @@ public sealed class DataPathsTests : IAsyncLifetime
     public async Task Start_AfterARestoreIntoAStaleFolder_IsRefused()
     {
         Fill(Data + ".1.0", "other");
-        await _node.SwitchAsync(Two);
+        await _node.SwitchAsync(Two, AcceptStale);
         await _node.Get<ServiceCommands>().StopAsync("db", NodeHarness.Cancellation);
         await _node.UntilAsync(() =>
         {

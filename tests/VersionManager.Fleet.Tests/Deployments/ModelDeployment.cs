@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Deployments;
 using VersionManager.Fleet.Rollouts;
@@ -10,6 +11,9 @@ namespace VersionManager.Fleet.Tests.Deployments;
 /// <summary>Five hosts in memory, and a file for the first two.</summary>
 internal sealed class ModelDeployment : IDeploymentActions
 {
+    // The release has no ports, and without Keep its old versions go on running.
+    private static readonly Consent KeepsOldJobs = Consent.Of(["OldVersionTakesJobs"]);
+
     private int _runs;
     private string? _revision;
 
@@ -45,7 +49,7 @@ internal sealed class ModelDeployment : IDeploymentActions
         DeploymentPlan shown = Plan();
         Assert.Empty(shown.Problems);
         if (Latest is not { IsOpen: true })
-            Assert.Empty(new FleetChecks(File.Release, shown.Fleet, File.Options).Problems());
+            Assert.Empty(new FleetChecks(File.Release, shown.Fleet, File.Options with { Consent = KeepsOldJobs }).Problems());
         foreach (NodeState bare in shown.NodesOf(InstallDaemon))
             Change(() => this[bare.Name].IsInstalled = true);
         DeploymentPlan final = shown.NodesOf(InstallDaemon) is [] ? shown : Plan();
