@@ -34,7 +34,7 @@ nft 'add table inet wall; add chain inet wall input { type filter hook input pri
 
         # Sends orders to these hosts from now on, and checks those so far.
         function Move-Client([object[]] $To) {
-            $orders.StandardInput.WriteLine("$($To.Address)")
+            $orders.StandardInput.WriteLine("$($To.ForEach('Address'))")
             $count = $orders.StandardOutput.ReadLine() | ConvertFrom-Json
             "$($count.failed) failed, $($count.lost) lost, $($count.doubled) doubled" | Should -Be '0 failed, 0 lost, 0 doubled'
             $count.acknowledged

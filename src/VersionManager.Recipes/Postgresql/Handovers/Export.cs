@@ -85,7 +85,7 @@ internal sealed class Export : IExport
             yield return step;
         if (_new?.Cluster is not null)
             yield return new KeepClusterPackages();
-        else if (_new?.Unit is not null)
+        if (_new is { Unit: not null, ReplacesCluster: false } && (_new.Cluster is null || !StartsClustersAtBoot()))
             yield return new EnableUnit(_new.Unit);
         yield return new ReloadUnits();
         // The folder itself is still granted.
@@ -94,6 +94,9 @@ internal sealed class Export : IExport
             () => HostFiles.Delete(HostFiles.Entries(HostPaths.VersionSockets(_version.Application)))
         );
     }
+
+    // Debian's generator starts a cluster only as a part of this unit.
+    private static bool StartsClustersAtBoot() => Systemd.Property("postgresql.service", "UnitFileState") == "enabled";
 
     private ClusterSuccessor? FindSuccessor(DataMove move)
     {

@@ -18,8 +18,11 @@ It 'ends in a new unit, and names the settings that stay raised' {
     Invoke-Sql (Get-Client $machine) 'SHOW wal_level' | Should -Be logical
 }
 
-It "goes back to Debian's programs, with every write" {
+It "goes back to Debian's programs, with every write, and starts them at boot" {
+    Invoke-Host $machine 'systemctl disable --quiet postgresql'
+
     $run = Invoke-UnderClients { Assert-Upgrade 15 }
 
     $run.Output[0].Unit | Should -BeLike 'postgresql@15-*'
+    Invoke-Host $machine "systemctl is-enabled $($run.Output[0].Unit)" | Should -Be enabled
 }
