@@ -16,7 +16,7 @@ flock 9
 # Outside this checkout, whose MSBuild settings would apply to it.
 source=$(mktemp -d)
 trap 'rm -rf "$source"' EXIT
-git -C "$checkout" archive "$commit" global.json 'Directory.*' src | tar -x -C "$source"
+git -C "$checkout" archive "$commit" global.json 'Directory.*' module src | tar -x -C "$source"
 cd "$source"
 install -D --target-directory scripts/build "$checkout"/scripts/build/{Quick.props,Compile.targets}
 sed -i 's|<PublishAot>true</PublishAot>|<QuickBuild>Managed</QuickBuild>|' \

@@ -29,16 +29,16 @@ public sealed class StoredServer(string release, string recipe) : IAsyncDisposab
     public Task StartCurrentRecipeAsync()
     {
         Unpack();
-        return StartAsync(Release.Of(recipe, "1.0"));
+        return StartAsync(Current("1.0"));
     }
 
     /// <summary>Switches to the current recipe and back. The stored version crashes while stale, and at the end.</summary>
     public async Task AssertSwitchesAndRollsBackAsync()
     {
-        await _application.StartAsync(Configure(Release.Of(recipe, "2.0")));
-        // The etcd recipe of 0.2.0 records no settings.
-        if ((release, recipe) is ("5edadbf", "etcd"))
-            _application.Settings["ACCEPT_FINDINGS"] = "UnrecordedSettings";
+        await _application.StartAsync(Configure(Current("2.0")));
+        // In 0.2.0, the etcd recipe records no settings, and that of PostgreSQL does not block an inactive version's writes.
+        if (release == "5edadbf")
+            _application.Settings["ACCEPT_FINDINGS"] = "UnrecordedSettings,VersionNotFenced";
         await _application.SwitchAsync("2.0");
         // The daemon runs this hook after a switch. Not every earlier recipe can follow, so its report does not matter.
         await _application.FollowAsync();
@@ -76,6 +76,15 @@ public sealed class StoredServer(string release, string recipe) : IAsyncDisposab
             .ToImmutableDictionary(path => Path.GetFileName(path), File.ReadAllText);
     }
 
+    // The client uses the node's address, at which the earlier recipes listened by default.
+    private Release Current(string version) =>
+        recipe switch
+        {
+            "etcd" => Release.Of(recipe, version).WithVariable("ETCD_LISTEN_CLIENT_URLS", "http://0.0.0.0:2379"),
+            "postgresql" => Release.Of(recipe, version).WithVariable("POSTGRES_NODE_CONFIG", "listen_addresses = '*'"),
+            _ => Release.Of(recipe, version),
+        };
+
     private Release Configure(Release version) =>
         (recipe == "mysql" ? version.WithVariable("MYSQL_BIN", Servers.FromConda("mysql=8.0")) : version) with
         {
@@ -92,11 +101,6 @@ public sealed class StoredServer(string release, string recipe) : IAsyncDisposab
             _ => ("REDIS_PASSWORD", Password),
         };
         _application.Settings[name] = value;
-        // The client uses the node's address, at which the earlier recipes listened by default.
-        if (recipe == "etcd")
-            _application.Settings["ETCD_LISTEN_CLIENT_URLS"] = "http://0.0.0.0:2379";
-        if (recipe == "postgresql")
-            _application.Settings["POSTGRES_NODE_CONFIG"] = "listen_addresses = '*'";
         Guest guest = _application.Add(Configure(version))[0];
         string state = guest.Node.StateFolder("1.0");
         Tool.Run("tar", "-xf", $"{_stored}.tar.xz", "-C", $"{state}/../..", "state");

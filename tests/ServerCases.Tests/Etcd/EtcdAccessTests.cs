@@ -101,6 +101,7 @@ public sealed class EtcdAccessTests : IAsyncDisposable
     public async Task Switch_WithCertificatesInTheReleases_KeepsTheData()
     {
         string[] login = ["--endpoints=https://10.99.0.1:2379", "--cacert=ca.crt", "--cert=root.crt", "--key=root.key"];
+        _application.Settings["ETCD_LISTEN_CLIENT_URLS"] = "https://0.0.0.0:2379";
         await _application.StartAsync(WithFlags("1.0", RequiredCertificates), WithFlags("2.0", RequiredCertificates));
         await _application.Active.EtcdctlAsync(["put", "key", "secured", .. login]);
 
