@@ -113,7 +113,8 @@ nft 'add table inet wall; add chain inet wall input { type filter hook input pri
 
     It 'uninstall, and keep the data for the next installation' {
         $null = Invoke-GuideBlock $operator
-        Invoke-Host $n1, $n2 "pgrep -x 'vmproxy|vmgateway|node|redis-server' || :" | Should -BeNullOrEmpty
+        (Invoke-Host $n1, $n2 'ps -eo stat=,comm=') -match '^[^Z].* (vmproxy|vmgateway|node|redis-server)$' |
+            Should -BeNullOrEmpty
 
         $null = Invoke-GuideBlock $operator
 
