@@ -108,6 +108,8 @@ public sealed class ReverseStory : PostgresqlStory
     protected override async Task PlayAsync()
     {
         Application.Settings["POSTGRES_COPY_METHOD"] = "physical";
+        // The site's domain calls a function of that role.
+        Application.Settings["ACCEPT_FINDINGS"] = "CodeRunsAsSuperuser:shop";
         await Application.StartWithQuickLoginAsync(
             Psql.Release("1.0", Programs.Older)
                 .WithLines("postgresql.conf", "app.region = 'it''s'", "max_connections = 77", "cluster_name = 'release 1.0'"),

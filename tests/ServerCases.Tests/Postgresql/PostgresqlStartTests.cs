@@ -35,7 +35,7 @@ public sealed class PostgresqlStartTests
     [Fact]
     public Task Start_CopiedDataDirectoryWithRules_Fails() =>
         AssertRefusedAsync(
-            WithOwnStart(Plain, "$POSTGRES_BIN/initdb -N -A trust $VM_STATE/data; exec recipe/start.sh"),
+            WithOwnStart(Plain.Opened(), "$POSTGRES_BIN/initdb -N -A trust $VM_STATE/data; exec recipe/start.sh"),
             "would ignore the rules in"
         );
 
