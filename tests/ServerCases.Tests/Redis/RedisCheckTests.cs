@@ -170,7 +170,7 @@ public sealed class RedisCheckTests
     {
         await using RedisPair pair = await RedisPair.StartAsync(
             ReleaseOf(Debian).WithPassword(before).WithVariable("REDIS_USER", user),
-            ReleaseOf(Debian, "user app on >new +ping").WithVariable("REDIS_USER", user)
+            ReleaseOf(Debian, "bind *", "user app on >new +ping").WithVariable("REDIS_USER", user)
         );
         await pair.Source.SendAsync("SET a 1", "ACL SETUSER app on >old");
 

@@ -60,6 +60,7 @@ public sealed class RedisPlanTests
         string library = $"{pair.Target.Node.Folder}/releases/2.0/example.so";
         Tool.Run("cc", "-shared", "-fPIC", "-DNAME=\"example\"", "-o", library, Checkout.OwnPath("Redis/module.c"));
         Tool.Run("chmod", "755", library);
+        pair.Application.Settings["ACCEPT_FINDINGS"] = "NoRollback";
         await pair.StartServersAsync();
 
         Assert.Contains("module example", Assert.Single((await pair.RunAsync("precopy")).Verification!.NotCompared));
