@@ -26,6 +26,7 @@ internal sealed record NodeTool(string Program, string Package, string? RpmPacka
         new("rsync", "rsync", "rsync", "fetches releases from other nodes"),
         new("ssh-keygen", "openssh-client", "openssh", "verifies the signatures of releases"),
         new("unshare", "util-linux", "util-linux", "confines rsync"),
+        new("/usr/bin/unshare", "util-linux", "util-linux", "maps the owners of an application's folders"),
         new("flock", "util-linux", "util-linux", "runs the commands of an import or export one at a time"),
         new("tar", "tar", "tar", "unpacks the root archives of releases"),
         new("find", "findutils", "findutils", "detects that a stopped server's data was restored"),

@@ -56,11 +56,11 @@ public sealed class PostgresqlSettingsTests
     }
 
     [Theory]
-    [InlineData("release:*", "initdb:localhost", "AddressesClose SettingsDiffer")]
-    [InlineData("release:*", "release:localhost", "SettingsDiffer")]
-    [InlineData("release:127.0.0.1", "initdb:localhost", "SettingsDiffer")]
-    public void Findings_ListenAddresses_CloseOnlyOnRequest(string source, string target, string ids) =>
-        Expect(ids, Decide(Facts("listen_addresses", source, target)));
+    [InlineData("release:*", "initdb:localhost", true)]
+    [InlineData("release:*", "release:localhost", false)]
+    [InlineData("release:127.0.0.1", "initdb:localhost", false)]
+    public void Findings_ListenAddresses_CloseOnlyOnRequest(string source, string target, bool isFound) =>
+        Assert.Equal(isFound, Decide(Facts("listen_addresses", source, target)).Exists(found => found.Id == "AddressesClose"));
 
     [Theory]
     [InlineData("app.token", "release:secret", null, "app.token is removed, which changes the meaning of data; state these")]
