@@ -190,8 +190,8 @@ Describe 'Test-VmNode' -Tag Unit {
         $checks = Test-VmNode -Node $node.name
 
         $system = 'Kernel', 'Architecture', 'glibc', 'Root', 'Addresses', 'Supervisor'
-        $tools = 'libssl', 'libseccomp', 'libnftables', 'runc', 'nft', 'ip', 'rsync', 'ssh-keygen', 'unshare', 'flock', 'tar',
-        'find', 'cp', 'env', '/bin/rm', '/bin/echo', '/bin/sh', 'linux.uml'
+        $tools = 'libssl', 'libseccomp', 'libnftables', 'runc', 'nft', 'ip', 'rsync', 'ssh-keygen', 'unshare',
+        '/usr/bin/unshare', 'flock', 'tar', 'find', 'cp', 'env', '/bin/rm', '/bin/chown', '/bin/echo', '/bin/sh', 'linux.uml'
         $checks.Check | Should -Be ($system + $tools + 'Daemon' + 'Signatures' + 'FleetKey')
         ($checks | Where-Object Check -EQ glibc).Detail | Should -Be (getconf GNU_LIBC_VERSION)
         ($checks | Where-Object Check -EQ libssl).Detail | Should -Exist

@@ -24,11 +24,12 @@ public sealed partial class NodeToolTests
         select File.ReadAllText(file)
     );
 
-    // Only tests give the daemon a network namespace to enter, and it runs systemctl only where systemd runs.
+    // Only tests give the daemon a network namespace to enter, and it runs systemctl only where systemd runs. It names
+    // nologin as the shell of an exported user.
     [Fact]
     public void Programs_AreThoseThatTheDaemonRuns() =>
         Assert.Equal(
-            NamesIn(Program()).Except(["nsenter", "systemctl"]),
+            NamesIn(Program()).Except(["nsenter", "systemctl", "/usr/sbin/nologin"]),
             NodeTool.All.Where(tool => tool.Libraries.Count == 0).Select(tool => tool.Program).Order(StringComparer.Ordinal)
         );
 
