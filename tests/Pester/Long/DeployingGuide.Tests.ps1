@@ -49,10 +49,10 @@ Describe 'docs/guides/deploying.md' -Tag Long {
         Get-MigrationCount | Should -Be 1
     }
 
-    It 'migrates and upgrades on its health checks' {
+    It 'migrates, and upgrades on its own requests' {
         Copy-Item "$sample/2.0/*" $shop -Recurse -Force
 
-        "$(Invoke-GuideBlock $guide)" | Should -BeLike '*no request was compared*'
+        "$(Invoke-GuideBlock $guide)" | Should -BeLike '*Pages on n1: Passed*Errors: Skipped*'
 
         Get-ServedVersion | Should -Be '2.0', '2.0', '2.0'
         Get-MigrationCount | Should -Be 2

@@ -94,7 +94,8 @@ Context 'without a password, behind an input rule' {
             $plain = Start-HostServer plain 6430 'bind *', 'protected-mode no'
             $start = '/usr/bin/redis-server', '/etc/redis/redis-plain.conf', '--daemonize', 'no'
             $folder = New-Item -ItemType Directory "$TestDrive/plain"
-            $null = New-AppRelease $folder plain 1.0 $start -User redis -Port tcp/6430 -State $plain.Data -LoopbackClients
+            $null = New-AppRelease $folder plain 1.0 $start -User redis -Port tcp/6430 -State $plain.Data -LoopbackClients `
+                -StopTimeoutSec 600
             $import = @{ Path = $folder; Unit = $plain.Unit }
         }
 
