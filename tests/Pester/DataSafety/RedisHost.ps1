@@ -4,10 +4,10 @@ $script:Tls = 'tls-cert-file /etc/redis/tls.crt', 'tls-key-file /etc/redis/tls.k
     'tls-auth-clients no'
 $script:TlsClient = '--tls --cacert /etc/redis/tls.crt --cert /etc/redis/tls.crt --key /etc/redis/tls.key'
 
-function Start-RedisHost([string] $Daemon = (Get-BuiltFile 'vmproxy/vmproxy')) {
+function Start-RedisHost {
     $script:Machine = New-VmTestbed -Name "redis-host-$PID" -Nodes 1 -Systemd -Temporary
     $script:Node = $Machine | Connect-VmNode
-    $null = $Node | Install-VmNode -DaemonPath $Daemon
+    $null = $Node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
     $script:On = @{ Node = $Node; Force = $true; ErrorAction = 'Stop'; WarningAction = 'SilentlyContinue' }
     $null = Invoke-Host $Machine 'cd /etc/redis; install -d -o redis -g redis /var/lib/redis /var/log/redis
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=cache -keyout tls.key -out tls.crt; chown redis tls.key'

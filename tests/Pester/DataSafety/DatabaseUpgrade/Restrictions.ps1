@@ -1,6 +1,8 @@
 # Units with an address filter and a time zone. A client is blocked, and rows get the unit's time, at every stage.
 
 BeforeAll {
+    # A host of an earlier part may have had the same address, which Install-VmNode refuses.
+    Get-VmNode 3>$null -ErrorAction Ignore | Disconnect-VmNode
     $machine = New-StockHost restricted
     $null = $machine | Connect-VmNode
     $null = Invoke-Host $machine @"
