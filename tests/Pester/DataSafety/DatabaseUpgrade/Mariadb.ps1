@@ -62,5 +62,6 @@ It 'goes back to the package, with the writes made on 11.8' {
     $null = Assert-Upgrade 10.11
 
     Get-Series | Should -Be 10.11
+    Invoke-Host $machine 'cat /etc/mysql/mariadb.conf.d/zz-* 2>/dev/null || :' | Should -BeNullOrEmpty
     Compare-HostFact $original (Get-HostFact $machine) | Should -BeNullOrEmpty
 }
