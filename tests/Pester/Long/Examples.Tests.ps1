@@ -42,8 +42,9 @@ Describe '<Name>: <Code>' -Tag Long -ForEach ($examples + $topic) {
         Remove-Item ($releases | ForEach-Object { "$_/release.json" }) -ErrorAction Ignore
         # Publishing needs a release.
         if ($Name -notin 'New-AppRelease', 'about_VersionManager') {
+            $state = $Name -eq 'Import-AppVersion' ? @{ State = '/var/lib/sourcerouter' } : @{}
             foreach ($release in $releases) {
-                $null = New-AppRelease $release sourcerouter (Split-Path $release -Leaf) ./sourcerouter -ErrorAction Stop
+                $null = New-AppRelease $release sourcerouter (Split-Path $release -Leaf) ./sourcerouter @state -ErrorAction Stop
             }
         }
     }
