@@ -94,7 +94,8 @@ public sealed class CannedApi : IAsyncDisposable
         On(
             "GET /v1/node",
             """
-            {"id":"f00d","hostName":"fake","address":"192.0.2.7","uplink":"eth0","daemonVersion":"0.1.0","started":"2026-01-02T03:04:05Z","residentBytes":20971520,"isolations":["Namespace","Uml"],"requiresSignature":false,
+            {"id":"f00d","hostName":"fake","address":"192.0.2.7","uplink":"eth0","daemonVersion":"0.1.0",
+            "started":"2026-01-02T03:04:05Z","residentBytes":20971520,"isolations":["Namespace","Uml"],"requiresSignature":false,
             "capabilities":["application-user","batch-upload","fleet-key","guest-commands","guest-logs","release-clustered",
             "release-host-ports","release-root","release-scratch","release-working-folder","signatures","withdraw"]}
             """
