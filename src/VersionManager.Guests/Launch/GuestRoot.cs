@@ -320,9 +320,6 @@ internal sealed class GuestRoot
         bool isOptional = IsIn(bind.Target, GuestLayout.Versions) || IsIn(bind.Target, GuestLayout.Placed);
         if (user == 0 || isOptional || File.Exists(source) || (granted & needed) == needed || AccessLists.Exists(source))
             return false;
-        // Root's versions and services lose no access by that.
-        if (folder.User == 0 && !bind.ReadOnly && FolderTree.TryGiveRootsFiles(source, user))
-            return false;
         throw new IOException(
             $"The release's user cannot use {bind.Source}, and this kernel or file system cannot mount it with another owner. "
                 + $"Make the release with -User {HostUser.NameOf(folder.User)}, or run on the node: "

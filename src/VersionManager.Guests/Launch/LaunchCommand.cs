@@ -43,6 +43,9 @@ public static class LaunchCommand
             if (plan.Log is { } log)
                 ProcessCalls.RedirectStandardStreams(log);
             ProcessCalls.NewSession();
+            // Before runc starts, so that it does not find openat2 at first and then lose it.
+            foreach (uint call in plan.RefusesSetId ? SystemCalls.SetIdBypasses : [])
+                SystemCallFilter.Remove(call);
             if (plan.EnterRoot)
             {
                 if (plan.IsKernel)
@@ -58,7 +61,7 @@ public static class LaunchCommand
                 ProcessCalls.GiveUpPrivileges(plan.Identity[0], plan.Identity[1], [.. plan.Identity.Skip(2)]);
                 // A kernel's network is the guest's link, which is a file to it.
                 SystemCallFilter.Load([
-                    .. SystemCalls.All,
+                    .. SystemCalls.For(plan),
                     new RefusedCalls(["socket"], EPERM, new CallArgument(0, CallComparison.Other, (ushort)AF_UNIX)),
                 ]);
             }

@@ -99,6 +99,11 @@ internal sealed record LaunchPlan
 
     /// <summary>Likewise, <see cref="GuestSpec.Confinement"/>.</summary>
     public UnitConfinement? Confinement { get; init; }
+
+    /// <summary>Whether the guest may not set the setuid and setgid bits. Its files in some folder get another owner, such as
+    /// root, and the host's users could run them as that owner.</summary>
+    [JsonIgnore]
+    public bool RefusesSetId => Identity[0] != 0 && Binds.Any(bind => bind is { AsOwner: true, ReadOnly: false });
 }
 
 /// <summary>How a <see cref="LaunchPlan"/> is written.</summary>

@@ -42,5 +42,30 @@ internal static class SystemCalls
         new(["socket"], EPERM, new CallArgument(0, CallComparison.Equal, (ushort)AF_VSOCK)),
     ];
 
+    /// <summary>The calls that would get around <see cref="LaunchPlan.RefusesSetId"/>: openat2, whose mode a filter cannot
+    /// read, and fchmodat2, which older versions of libseccomp cannot name. Programs fall back to openat and fchmodat.</summary>
+    public static IReadOnlyList<uint> SetIdBypasses { get; } = [437, 452];
+
+    /// <summary>The refusals for one guest.</summary>
+    public static IReadOnlyList<RefusedCalls> For(LaunchPlan plan) =>
+        plan.RefusesSetId ? [.. All, .. WithMode(UnixFileMode.SetUser), .. WithMode(UnixFileMode.SetGroup)] : All;
+
+    // mkdir(2) ignores these bits.
+    private static IEnumerable<RefusedCalls> WithMode(UnixFileMode mode)
+    {
+        // O_TMPFILE without its O_DIRECTORY, which differs between architectures.
+        const int unnamedFile = 0x400000;
+        yield return new(Names("chmod fchmod creat mknod"), EPERM, Has(1, (int)mode));
+        yield return new(Names("fchmodat mknodat"), EPERM, Has(2, (int)mode));
+        // Without one of these flags, the mode's register can hold anything.
+        foreach (int creates in (int[])[O_CREAT, unnamedFile])
+        {
+            yield return new(["open"], EPERM, Has(1, creates), Has(2, (int)mode));
+            yield return new(["openat"], EPERM, Has(2, creates), Has(3, (int)mode));
+        }
+
+        static CallArgument Has(int index, int bits) => new(index, CallComparison.HasBits, (ulong)bits);
+    }
+
     private static string[] Names(string names) => names.Split(' ');
 }

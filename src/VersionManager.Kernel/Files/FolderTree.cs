@@ -5,15 +5,6 @@ namespace VersionManager.Kernel.Files;
 /// <summary>Works on whole folders that an image or an application has filled.</summary>
 internal static class FolderTree
 {
-    /// <summary>Gives a user what root owns in a folder, without following links. The folder itself comes last.</summary>
-    public static bool TryGiveRootsFiles(string folder, uint user)
-    {
-        string[] arguments = ["-RPf", "--from=0", "--", FormattableString.Invariant($"+{user}"), "."];
-        using Process change = Process.Start(new ProcessStartInfo("/bin/chown", arguments) { WorkingDirectory = folder })!;
-        change.WaitForExit();
-        return change.ExitCode == 0;
-    }
-
     /// <summary>Deletes a folder, if it exists, without following links.</summary>
     /// <exception cref="IOException">Something in it cannot be deleted.</exception>
     public static void Delete(string folder)

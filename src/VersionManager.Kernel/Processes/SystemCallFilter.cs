@@ -8,8 +8,8 @@ namespace VersionManager.Kernel.Processes;
 /// <summary>System calls that a process cannot make.</summary>
 /// <param name="Names">The calls' names.</param>
 /// <param name="Error">The error (errno) that they end with.</param>
-/// <param name="When">The argument for which they are refused; null for any.</param>
-internal sealed record RefusedCalls(IReadOnlyList<string> Names, int Error, CallArgument? When = null);
+/// <param name="When">The conditions that must all hold, each on another argument.</param>
+internal sealed record RefusedCalls(IReadOnlyList<string> Names, int Error, params CallArgument[] When);
 
 /// <summary>A condition on a system call's argument.</summary>
 /// <param name="Index">Which argument, from 0.</param>
@@ -50,9 +50,9 @@ internal static unsafe partial class SystemCallFilter
                 Check(AddArchitecture(filter, ResolveArchitecture(architecture)));
             foreach (RefusedCalls calls in refused)
             {
-                Condition condition = calls.When is { } when ? new Condition(when) : default;
+                Condition[] conditions = [.. calls.When.Select(when => new Condition(when))];
                 foreach (int number in calls.Names.Select(Resolve).Where(number => number != -1))
-                    Check(AddRule(filter, Refuse | (uint)calls.Error, number, calls.When is null ? 0u : 1u, &condition));
+                    Check(AddRule(filter, Refuse | (uint)calls.Error, number, (uint)conditions.Length, conditions));
             }
             Check(LoadNative(filter));
         }
@@ -60,6 +60,27 @@ internal static unsafe partial class SystemCallFilter
         {
             End(filter);
         }
+    }
+
+    /// <summary>Makes a call fail with ENOSYS, as on an older kernel. It goes by number, because libseccomp and runc silently
+    /// skip a name that they do not know. The process must be root.</summary>
+    /// <param name="number">424 or higher: those are the same on every architecture.</param>
+    /// <exception cref="Win32Exception">The kernel does not take the filter.</exception>
+    public static void Remove(uint number)
+    {
+        const uint x32Bit = 0x40000000;
+        const int setSeccomp = 22,
+            filterMode = 2;
+        FilterInstruction* instructions = stackalloc FilterInstruction[]
+        {
+            new(FilterCode.LoadWord, 0),
+            new(FilterCode.And, ~x32Bit),
+            new(FilterCode.JumpIfEqual, number, ifFalse: 1),
+            new(FilterCode.Return, Refuse | (uint)ENOSYS),
+            new(FilterCode.Return, Allow),
+        };
+        var program = new FilterProgram(5, instructions);
+        LibC.Check(ProcessCalls.ControlNative(setSeccomp, filterMode, (nuint)(&program), 0, 0), "seccomp");
     }
 
     private static void Check(int result)
@@ -92,7 +113,7 @@ internal static unsafe partial class SystemCallFilter
     private static partial int Resolve(string name);
 
     [LibraryImport(Library, EntryPoint = "seccomp_rule_add_array")]
-    private static partial int AddRule(nint filter, uint action, int call, uint count, Condition* conditions);
+    private static partial int AddRule(nint filter, uint action, int call, uint count, ReadOnlySpan<Condition> conditions);
 
     [LibraryImport(Library, EntryPoint = "seccomp_load")]
     private static partial int LoadNative(nint filter);

@@ -1,3 +1,4 @@
+using VersionManager.Kernel.Native;
 using static Tmds.Linux.LibC;
 
 namespace VersionManager.Kernel.Sockets;

@@ -33,11 +33,6 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
         string plan = Path.Combine(bundle, "plan.json"),
             pidFile = Path.Combine(bundle, "pid"),
             runcLog = Path.Combine(bundle, "runc.log");
-        OciConfig config = OciConfigBuilder.Build(guest, Environment.MachineName, name, ControlGroup.Of(options, guest.Slot));
-        AtomicFile.Write(
-            Path.Combine(bundle, "config.json"),
-            JsonSerializer.SerializeToUtf8Bytes(config, OciJson.Default.OciConfig)
-        );
         var launch = new LaunchPlan
         {
             MountPoint = guest.Folders.MountPoint,
@@ -78,6 +73,11 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
                 .. new[] { guest.PrivateAddress, guest.Link.Ip6PrivateAddress }.OfType<IPAddress>().Select(own => own.ToString()),
             ],
         };
+        OciConfig config = OciConfigBuilder.Build(guest, launch, Environment.MachineName, name, ControlGroup.Of(options, guest.Slot));
+        AtomicFile.Write(
+            Path.Combine(bundle, "config.json"),
+            JsonSerializer.SerializeToUtf8Bytes(config, OciJson.Default.OciConfig)
+        );
         AtomicFile.Write(plan, JsonSerializer.SerializeToUtf8Bytes(launch, LaunchJson.Default.LaunchPlan));
         await guest.Link.CreateVethAsync(tools, cancellation);
         // runc gives up where another guest's end removes the node's own group at that moment.

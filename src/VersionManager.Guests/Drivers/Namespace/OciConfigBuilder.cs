@@ -34,7 +34,7 @@ internal static class OciConfigBuilder
         "CAP_SYS_CHROOT",
     ];
 
-    public static OciConfig Build(Guest guest, string hostName, string networkNamespace, string controlGroup)
+    public static OciConfig Build(Guest guest, LaunchPlan plan, string hostName, string networkNamespace, string controlGroup)
     {
         long? memory = GuestMemory.Parse(guest.Spec.Manifest.Memory);
         // A guest may not have more than its host: raising a limit is a privilege that the daemon need not have.
@@ -97,7 +97,7 @@ internal static class OciConfigBuilder
                         : null,
                     new OciPids(guest.Folders.Options.Processes / (isShadow ? 2 : 1))
                 ),
-                OciFilter.Allowing(guest.Spec.UsesHostListeners ? ["pidfd_getfd"] : []),
+                OciFilter.Allowing(plan, guest.Spec.UsesHostListeners ? ["pidfd_getfd"] : []),
                 [
                     "/proc/acpi",
                     "/proc/kcore",

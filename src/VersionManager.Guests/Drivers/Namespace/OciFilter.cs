@@ -8,16 +8,16 @@ namespace VersionManager.Guests.Drivers.Namespace;
 internal static class OciFilter
 {
     /// <summary>The filter, without some of its refusals.</summary>
-    public static OciSeccomp Allowing(string[] allowed) =>
+    public static OciSeccomp Allowing(LaunchPlan plan, string[] allowed) =>
         new(
             "SCMP_ACT_ALLOW",
             [.. Platform.Current.SeccompArchitectures.Select(name => "SCMP_ARCH_" + name.ToUpperInvariant())],
             [
-                .. SystemCalls.All.Select(calls => new OciCalls(
+                .. SystemCalls.For(plan).Select(calls => new OciCalls(
                     [.. calls.Names.Except(allowed)],
                     "SCMP_ACT_ERRNO",
                     calls.Error,
-                    calls.When is { } when ? [Condition(when)] : null
+                    calls.When is [] ? null : [.. calls.When.Select(Condition)]
                 )),
             ]
         );

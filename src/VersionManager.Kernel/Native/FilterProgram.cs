@@ -1,4 +1,4 @@
-namespace VersionManager.Kernel.Sockets;
+namespace VersionManager.Kernel.Native;
 
 /// <summary>struct sock_fprog: a classic BPF program, for a socket or for seccomp.</summary>
 internal readonly unsafe struct FilterProgram(ushort length, FilterInstruction* instructions)
