@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Kernel.Processes;
+using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
@@ -15,6 +16,7 @@ internal sealed class HandoverGuest(
     VersionTable versions,
     TrafficReconciler reconciler,
     IGuestHost guests,
+    FileRescue rescue,
     GuestSteps steps,
     RegisterStep register,
     UpgradeSources sources,
@@ -152,7 +154,7 @@ internal sealed class HandoverGuest(
         versions.SetNotJoining(key);
         if (versions.View.Running.Contains(key))
             versions.SetNotRunning(key, "it is being restarted or handed over.");
-        return guests.StopAsync(key, timeout, cancellation);
+        return rescue.StopAsync(key, () => guests.StopAsync(key, timeout, cancellation));
     }
 
     private UpgradeContext ContextOf(HandoverRecord record)

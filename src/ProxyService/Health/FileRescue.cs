@@ -7,7 +7,7 @@ using VersionManager.ProxyService.State;
 namespace VersionManager.ProxyService.Health;
 
 /// <summary>Saves the files that a version has only in memory. A failed gate or a peer's tombstone stops a version without
-/// asking an operator.</summary>
+/// asking an operator, and a command's check misses a node that does not respond in time.</summary>
 internal sealed class FileRescue(
     StorageCheck storage,
     IGuestHost guests,
@@ -31,7 +31,7 @@ internal sealed class FileRescue(
     public async Task StopAsync(ReleaseKey key, Func<Task> stop)
     {
         DateTimeOffset? since = storage.ServingSince(key);
-        using HeldFiles? files = since is null ? null : guests.HoldFiles(key);
+        using HeldFiles? files = since is null ? null : Hold();
         await stop();
         if (files is null)
             return;
@@ -47,6 +47,20 @@ internal sealed class FileRescue(
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             Report($"The files outside its folders were not all saved in {target}. {error.Message}");
+        }
+
+        // A full or read-only disk must not keep a version running.
+        HeldFiles? Hold()
+        {
+            try
+            {
+                return guests.HoldFiles(key);
+            }
+            catch (IOException error)
+            {
+                Report($"The files outside its folders cannot be saved. {error.Message}");
+                return null;
+            }
         }
 
         void Report(string text) => HealthLog.StorageWarning(log, key.Application, key.Version, TerminalText.EscapeLine(text));

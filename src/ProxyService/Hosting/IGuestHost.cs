@@ -119,7 +119,7 @@ internal interface IGuestHost
     (string? Warning, IReadOnlyList<string>? UnsavedFolders) InspectStorage(ReleaseKey key, DateTimeOffset since) => default;
 
     /// <summary>Keeps the files that the guest has in memory readable after it has stopped; null if it does not run.</summary>
-    HeldFiles? HoldFiles(ReleaseKey key) => null;
+    HeldFiles? HoldFiles(ReleaseKey key);
 
     /// <summary>Whether the version has state folders on this node, running or not.</summary>
     bool HasState(ReleaseKey key);

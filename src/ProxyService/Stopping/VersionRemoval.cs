@@ -37,9 +37,7 @@ internal sealed class VersionRemoval(
         await shadows.RemoveAsync(key, cancellation);
         using IDisposable reservation = await oneOffs.ReserveAsync(key, cancellation);
         Task StopGuestAsync() => guests.StopAsync(key, options.StopTimeout(store.Find(key)), cancellation);
-        // A stop without a tombstone comes from a command that has checked this node for such files.
-        bool rescues = versions.View.StateOf(key) is { IsMarked: true, LosesState: false };
-        await (rescues ? rescue.StopAsync(key, StopGuestAsync) : StopGuestAsync());
+        await (versions.View.StateOf(key).LosesState ? StopGuestAsync() : rescue.StopAsync(key, StopGuestAsync));
         VersionState state = versions.View.StateOf(key);
         if (state.LosesState)
         {

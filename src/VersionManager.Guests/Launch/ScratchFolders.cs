@@ -38,6 +38,26 @@ internal static class ScratchFolders
         }
     }
 
+    /// <summary>Renames the folders such as <c>tmp</c>, so that they outlast the guest. Its mounts follow them.</summary>
+    /// <returns>The mounts, with their new sources.</returns>
+    public static IReadOnlyList<LaunchBind> SetAsideTemporary(Guest guest)
+    {
+        List<LaunchBind> kept = [];
+        foreach (LaunchBind bind in Binds(guest).Where(bind => VolatileFiles.IsTemporary(bind.Target)))
+        {
+            // Not by slot, because the next guest may get that at once.
+            string name = $"{guest.Application}-{guest.Version}-{Path.GetFileName(bind.Source)}",
+                aside = Path.Combine(Path.GetDirectoryName(guest.Folders.Scratch)!, name);
+            kept.Add(bind with { Source = aside });
+            // An interrupted stop has renamed it already.
+            if (!Directory.Exists(bind.Source))
+                continue;
+            FolderTree.Delete(aside);
+            Directory.Move(bind.Source, aside);
+        }
+        return kept;
+    }
+
     private static IEnumerable<string> Subfolders(Guest guest, string path) =>
         guest.Spec.Manifest.PathInTree(path) is { } inner
         && new DirectoryInfo(RootedPath.Resolve(guest.Spec.ReleaseTree, inner)) is { Exists: true } folder

@@ -22,11 +22,23 @@ public static partial class VolatileFiles
         FindFolders(
             string.Create(CultureInfo.InvariantCulture, $"/proc/{guest.ToInfo().Pid}/root{GuestLayout.Layers}"),
             since,
-            isRecipe: File.Exists(Path.Combine(guest.Spec.ReleaseTree, HiddenData.RecipeMarker))
+            IsRecipe(guest)
         );
 
     /// <summary>Whether a folder's name says that clients will not miss its files.</summary>
     public static bool IsDisposable(string folder) => DisposableFolder().IsMatch(folder);
+
+    /// <summary>Whether a path is in a folder such as <c>tmp</c>. Its files refuse no command, but may be uploads.</summary>
+    internal static bool IsTemporary(string path) => TemporaryFolder().IsMatch(path);
+
+    /// <summary>Whether a stopped guest's folder is not worth saving: a cache, for example, but not <c>tmp</c> itself.</summary>
+    internal static bool IsWorthless(string folder) => IsDisposable(TemporaryFolder().Replace(folder, "/_"));
+
+    /// <summary>Whether an entry of a temporary folder belongs to a runtime or a tool.</summary>
+    internal static bool IsOfRuntime(FileSystemInfo entry) => RuntimeFile().IsMatch(entry.Name);
+
+    /// <summary>Recipes refuse to keep data in temporary folders, and use them for their own work.</summary>
+    internal static bool IsRecipe(Guest guest) => File.Exists(Path.Combine(guest.Spec.ReleaseTree, HiddenData.RecipeMarker));
 
     /// <summary>Whether an entry is a file with new content, other than a log or a program's note to itself. Sockets, pipes and
     /// the markers of deleted files have no length.</summary>
@@ -63,7 +75,6 @@ public static partial class VolatileFiles
 
         void Scan(string path, string guestPath, int depth)
         {
-            // Recipes refuse to keep data in temporary folders, and use them for their own work.
             if (depth > MaximalDepth || guestPath is "/run" or "/var/cache" || (isRecipe && guestPath is "/tmp" or "/var/tmp"))
                 return;
             // Held open, because the guest can replace it with a link at any moment.
@@ -92,9 +103,12 @@ public static partial class VolatileFiles
         }
     }
 
+    [GeneratedRegex("/te?mp(?=/|$)", RegexOptions.IgnoreCase)]
+    private static partial Regex TemporaryFolder();
+
     [GeneratedRegex(
         @"^(hsperfdata_|\.java_pid|tomcat[.-]|jetty-|jna-|\.?dotnet|\.net$|NuGet|\.?npm|yarn--|tsx-|pymp-|pip-|_MEI|go-build)"
-            + @"|(^|[-_.])cache($|[-_.])|\.(pid|lock|lck|tmp|so)$"
+            + @"|^sess_|(^|[-_.])cache($|[-_.])|\.(pid|lock|lck|tmp|so)$"
     )]
     private static partial Regex RuntimeFile();
 

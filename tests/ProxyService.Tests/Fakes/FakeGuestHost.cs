@@ -4,6 +4,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Guests;
+using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
@@ -50,6 +51,9 @@ internal sealed class FakeGuestHost : IGuestHost
     /// <summary>The response to the node's own request.</summary>
     public Func<ReleaseKey, PageRequest, PageResponse> Page { get; set; } = (_, _) => PageResponse.None;
 
+    /// <summary>The files that a guest has in memory.</summary>
+    public Func<ReleaseKey, HeldFiles?> Hold { get; set; } = _ => null;
+
     /// <summary>The folder of the logs.</summary>
     public string Logs { get; set; } = "";
 
@@ -80,6 +84,8 @@ internal sealed class FakeGuestHost : IGuestHost
         ImmutableDictionary<ReleaseKey, Version>.Empty;
 
     public Version? PredecessorOf(ReleaseKey key) => Predecessors.GetValueOrDefault(key);
+
+    public HeldFiles? HoldFiles(ReleaseKey key) => Hold(key);
 
     public string LogPath(ReleaseKey key) => Path.Combine(Logs, $"{key.Application}-{key.Version}.log");
 

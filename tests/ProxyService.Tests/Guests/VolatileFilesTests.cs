@@ -49,12 +49,12 @@ public sealed class VolatileFilesTests : IDisposable
     }
 
     [Fact]
-    public void Save_Layers_CopiesTheDataThatFits()
+    public void Save_LayersOfARecipe_CopiesTheDataThatFits()
     {
         Write("0/upper/srv/up/a 0/upper/srv/up/b/c 0/upper/srv/cache/a tmp/a");
         File.WriteAllText($"{_layers}/0/upper/srv/up/large", new string('a', 100));
         File.CreateSymbolicLink($"{_layers}/0/upper/srv/up/link", $"{_layers}/tmp");
-        using var held = new HeldFiles(FolderHandle.Open(_layers)!);
+        using var held = new HeldFiles(FolderHandle.Open(_layers)!) { IsRecipe = true };
 
         Assert.Equal((2, 1), held.Save(default, $"{_layers}/saved", maximalBytes: 50));
 
