@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using VersionManager.Kernel.Native;
 using VersionManager.Kernel.Networking;
-using VersionManager.Kernel.Sockets;
 using static Tmds.Linux.LibC;
 
 namespace VersionManager.DataPath.Sockets;

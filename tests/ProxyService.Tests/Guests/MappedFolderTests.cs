@@ -39,7 +39,7 @@ public sealed class MappedFolderTests : IGuestGrants, IDisposable
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public void MarkCreated(GrantedPath grant) => Assert.Fail("The folder exists.");
+    void IGuestGrants.MarkCreated(GrantedPath grant) => Assert.Fail("The folder exists.");
 
     public void Dispose() => FolderTree.Delete(_folder);
 

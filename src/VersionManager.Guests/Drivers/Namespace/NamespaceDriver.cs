@@ -73,7 +73,13 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
                 .. new[] { guest.PrivateAddress, guest.Link.Ip6PrivateAddress }.OfType<IPAddress>().Select(own => own.ToString()),
             ],
         };
-        OciConfig config = OciConfigBuilder.Build(guest, launch, Environment.MachineName, name, ControlGroup.Of(options, guest.Slot));
+        OciConfig config = OciConfigBuilder.Build(
+            guest,
+            launch,
+            Environment.MachineName,
+            name,
+            ControlGroup.Of(options, guest.Slot)
+        );
         AtomicFile.Write(
             Path.Combine(bundle, "config.json"),
             JsonSerializer.SerializeToUtf8Bytes(config, OciJson.Default.OciConfig)

@@ -13,12 +13,14 @@ internal static class OciFilter
             "SCMP_ACT_ALLOW",
             [.. Platform.Current.SeccompArchitectures.Select(name => "SCMP_ARCH_" + name.ToUpperInvariant())],
             [
-                .. SystemCalls.For(plan).Select(calls => new OciCalls(
-                    [.. calls.Names.Except(allowed)],
-                    "SCMP_ACT_ERRNO",
-                    calls.Error,
-                    calls.When is [] ? null : [.. calls.When.Select(Condition)]
-                )),
+                .. SystemCalls
+                    .For(plan)
+                    .Select(calls => new OciCalls(
+                        [.. calls.Names.Except(allowed)],
+                        "SCMP_ACT_ERRNO",
+                        calls.Error,
+                        calls.When is [] ? null : [.. calls.When.Select(Condition)]
+                    )),
             ]
         );
 
