@@ -105,6 +105,8 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             $unit = Start-HostService -Demo $demo -Megabytes 1
             $on = @{ Application = 'mysql'; Node = $demo.VmNodes.Name; ErrorAction = 'Stop'; WarningAction = 'Ignore' }
             $import = @{ Recipe = 'mysql'; SigningKey = $demo.SigningKey; Force = $true }
+            # Release 2.0 has its logs in the data directory.
+            $limit = $limit + @{ Accept = 'LogFolderLost' }
 
             function Start-Primary([pscustomobject] $Node) {
                 $demo.Driver.Primary = $Node
@@ -149,7 +151,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
         }
 
         It 'rehearses 8.4 on a cluster of its own while clients write' {
-            $null = Assert-Rehearsal $demo $release {
+            $null = Assert-Rehearsal $demo $release -Accept LogFolderLost {
                 $client = 'env', "MYSQL_PWD=$($demo.Driver.Password)", $demo.Driver.Client, '-h127.0.0.1', '-uroot', '-Ne'
                 Invoke-VmGuest mysql 2.0 -Node $n1.Name -Command ($client + 'CREATE SCHEMA shadow')
                 $null = Wait-Until { Invoke-VmGuest mysql 2.0 -Node $n2.Name -Command ($client + "SHOW SCHEMAS LIKE 'shadow'") } `

@@ -44,8 +44,13 @@ function Invoke-UnderLoad {
 
 # Rehearses a release under load, and checks that it passes and leaves nothing on the nodes.
 function Assert-Rehearsal {
-    param([Parameter(Mandatory)] $Demo, [Parameter(Mandatory)] $Release, [Parameter(Mandatory)] [scriptblock] $Check)
-    $results = Invoke-UnderLoad $Demo { $Demo.VmNodes | Test-AppRelease $Release.Path -Rehearse -Check $Check -ErrorAction Stop }
+    param(
+        [Parameter(Mandatory)] $Demo, [Parameter(Mandatory)] $Release, [Parameter(Mandatory)] [scriptblock] $Check,
+        [string[]] $Accept = @()
+    )
+    $results = Invoke-UnderLoad $Demo {
+        $Demo.VmNodes | Test-AppRelease $Release.Path -Rehearse -Check $Check -Accept $Accept -ErrorAction Stop
+    }
     Write-Done -Demo $Demo ($results | Out-String -Width 130)
     $results.Passed | Should -Be (@($true) * $Demo.Nodes)
     foreach ($result in $results) {
