@@ -21,6 +21,7 @@ public sealed class PostgresqlOwnedCodeTests(PostgresqlOwnedCodeTests.Story stor
     public void Switch_RunsNoFunctionAsASuperuser(string step)
     {
         story.AssertContains($"{step} ran", "domain role", "generated role", "index role", "partition role", "view role");
+        story.AssertContains($"{step} ran", "json role");
         Assert.DoesNotContain("superuser", story[$"{step} ran"].Text);
     }
 

@@ -49,6 +49,13 @@ CREATE FUNCTION app.fire() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM a
 CREATE TRIGGER fire BEFORE INSERT ON app.checked FOR EACH ROW EXECUTE FUNCTION app.fire();
 CREATE MATERIALIZED VIEW app.summary AS SELECT id, app.tell('view') AS way FROM app.checked;
 CREATE INDEX ON app.summary (app.tell(way));
+-- These checks call only built-in functions, which find the role's.
+CREATE TYPE app.mood AS ENUM ('json');
+CREATE FUNCTION app.print(app.mood) RETURNS json LANGUAGE plpgsql AS $$BEGIN RETURN to_json(app.tell('json')); END$$;
+CREATE CAST (app.mood AS json) WITH FUNCTION app.print;
+CREATE TABLE app.printed (id serial PRIMARY KEY, mood app.mood CHECK (to_json(mood) IS NOT NULL));
+CREATE TABLE app.parsed (id serial PRIMARY KEY,
+    way text CHECK (cardinality(array_in(format('{%s}', way)::cstring, 'app.told'::regtype, -1)) = 1));
 
 CREATE PROCEDURE app.write() LANGUAGE sql AS $$
     INSERT INTO app.checked (way) VALUES ('check');
@@ -57,6 +64,8 @@ CREATE PROCEDURE app.write() LANGUAGE sql AS $$
     INSERT INTO app.indexed (way) VALUES ('index');
     INSERT INTO app.split VALUES ('partition');
     INSERT INTO app.unlogged VALUES ('unlogged');
+    INSERT INTO app.printed (mood) VALUES ('json');
+    INSERT INTO app.parsed (way) VALUES ('parsed');
     REFRESH MATERIALIZED VIEW app.summary;
 $$;
 CALL app.write();

@@ -88,6 +88,20 @@ public sealed class CopyDecisionTests
         );
 
     [Theory]
+    [InlineData("auto", 0, 0, null, "Logical")]
+    [InlineData("auto", 1 << 30, 0, null, "Logical Physical")]
+    [InlineData("auto", 0, Counters.Most, null, "Logical Physical")]
+    [InlineData("auto", 0, Counters.Most, "a library writes", "Logical")]
+    [InlineData("logical", 1 << 30, Counters.Most, null, "Logical")]
+    [InlineData("physical", 0, 0, null, "Physical")]
+    public void Foresee_BeforeAnImport_HasPossibleMethods(string option, long bytes, long lag, string? obstacle, string methods)
+    {
+        var facts = new CopyFacts(150010, 180006, IsForward: true, []) { Lag = new(lag, 0) };
+
+        Assert.Equal(methods, string.Join(' ', MethodDecision.Foresee(option, bytes, facts, obstacle)));
+    }
+
+    [Theory]
     [InlineData("TransactionId", Counters.Quick, "Logical", "", "")]
     [InlineData("TransactionId", Counters.Most, "Logical", "", "note")]
     [InlineData("TransactionId", Counters.Most + 1, "Logical", "", "StoredCounters")]

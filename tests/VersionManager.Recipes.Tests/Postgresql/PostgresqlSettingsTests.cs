@@ -124,6 +124,15 @@ public sealed class PostgresqlSettingsTests
     }
 
     [Theory]
+    [InlineData("on", "cp", 1, 0, "ArchiveNamesCollide")]
+    [InlineData("off", "(disabled)", 1, 0, "")]
+    [InlineData("on", "pgbackrest archive-push %p", 1, 0, "")]
+    [InlineData("on", "cp", 2, 0, "")]
+    [InlineData("on", "cp", 1, 1L << 41, "")]
+    public void ArchiveOfDowngrade_NamesOfANewServer_Collide(string mode, string command, long timeline, long wal, string ids) =>
+        Expect(ids, SettingsDecision.ArchiveOfDowngrade(mode, command, timeline, wal));
+
+    [Theory]
     [InlineData("host all all md5", false, false, false)]
     [InlineData("host all all md5", true, false, true)]
     [InlineData("host all 0.0.0.0/0.0.0.0 trust", false, false, false)]

@@ -234,7 +234,8 @@ public sealed class PostgresqlUpgradeTests
             foreach (string name in (string[])["initdb", "psql", "postgres", "pg_dump"])
                 File.CreateSymbolicLink($"{programs}/{name}", "/bin/cat");
             var hook = new Hook(new Dictionary<string, string>(), TextWriter.Null);
-            var preflight = new Preflight(hook, Plan with { ToPrograms = programs.FullName }, Debian.Process, Debian.Server);
+            DatabaseUpgradePlan plan = Plan with { ToPrograms = programs.FullName };
+            var preflight = new Preflight(hook, plan, Debian.Process, Debian.Server, isOfSuite: false);
 
             HookException error = Assert.Throws<HookException>(preflight.Run);
 

@@ -1,6 +1,7 @@
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.Dumps;
 
 namespace VersionManager.Recipes.Tests;
 

@@ -10,7 +10,9 @@ RETURNS TABLE (author text, relation oid, kind text, type oid, is_in_definition 
         UNION ALL
         SELECT 'Type', ':funcid ' || rngsubdiff::oid, NULL, rngtypid FROM pg_range WHERE rngtypid >= 16384
         UNION ALL
-        SELECT 'Type', ':funcid ' || castfunc, NULL, castsource FROM pg_cast WHERE oid >= 16384 AND castcontext = 'i'
+        -- to_json and its relatives look for a cast.
+        SELECT 'Type', ':funcid ' || castfunc, NULL, castsource FROM pg_cast
+        WHERE oid >= 16384 AND (castcontext = 'i' OR casttarget = 'json'::regtype)
         UNION ALL
         SELECT 'Generated', adbin::text, adrelid, NULL
         FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> ''
@@ -26,8 +28,10 @@ RETURNS TABLE (author text, relation oid, kind text, type oid, is_in_definition 
         FROM trees e LEFT JOIN pg_class c ON c.oid = e.relation LEFT JOIN pg_type t ON t.oid = type,
             regexp_matches(tree, ':(?:op)?funcid (\d+)', 'g') id JOIN pg_proc p ON p.oid = id[1]::oid, pg_roles r
         WHERE NOT r.rolsuper AND (r.oid = proowner
-            -- Built-in functions such as query_to_xml and pg_read_file do what the expression's author asks.
-            OR (r.oid IN (relowner, typowner) AND (provolatile = 'v' OR proname ~ '_to_xml')))
+            -- Built-in functions such as query_to_xml and pg_read_file do what the expression's author asks. Those that parse
+            -- a value of a given type run the checks of any domain.
+            OR (r.oid IN (relowner, typowner)
+                AND (provolatile = 'v' OR proname ~ '_to_xml|^pg_input_|^(array|domain|record|range|multirange)_in$')))
     ), types (author, type) AS (
         SELECT author, type FROM calls WHERE type IS NOT NULL
         UNION
@@ -129,23 +133,31 @@ CREATE FUNCTION :schema.insert_staged(relation regclass) RETURNS text LANGUAGE s
 $$;
 
 -- The lines of a script that stand before and after a table's rows. The target needs these routines in the same schema.
+-- Names and privileges can change after a snapshot, and regclass and has_table_privilege ignore it. So the lines have the names
+-- of the snapshot, and :of_owners has the OIDs of the tables whose owners could write then.
+\if :{?of_owners}
+\else
+    \set of_owners {}
+\endif
 CREATE VIEW :schema.row_loads AS
 WITH code AS MATERIALIZED (SELECT * FROM :schema.foreign_code())
 SELECT relation, relkind, columns,
     format(CASE WHEN as_owner THEN 'CALL %3$s.stage_rows(%1$L); COPY pg_temp.staged_rows %2$s FROM stdin;'
         WHEN has_checks THEN 'UPDATE pg_catalog.pg_class SET relchecks = 0 WHERE oid = %1$L::pg_catalog.regclass;'
             ' COPY %1$s %2$s FROM stdin;'
-        ELSE 'COPY %1$s %2$s FROM stdin;' END, relation, columns, :'schema') AS opening,
+        ELSE 'COPY %1$s %2$s FROM stdin;' END, name, columns, :'schema') AS opening,
     format(E'\\.\n' || CASE
         WHEN as_owner THEN 'CALL %2$s.run_as_owner(%1$L, %2$s.insert_staged(%1$L)); DROP TABLE pg_temp.staged_rows;'
         WHEN has_checks THEN 'CALL %2$s.resume_checks();'
-        ELSE '' END, relation, :'schema') AS closing
+        ELSE '' END, name, :'schema') AS closing
 FROM (
     SELECT relation, relkind,
+        (SELECT format('%I.%I', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE c.oid = relation) AS name,
         (SELECT '(' || string_agg(quote_ident(attname), ', ' ORDER BY attnum) || ')' FROM pg_attribute
             WHERE attrelid = relation AND attnum > 0 AND NOT attisdropped AND attgenerated = '') AS columns,
         relation::oid IN (SELECT f.relation FROM code f WHERE kind NOT IN ('Check', 'Statistics'))
-            AND :schema.owner_can_write(relation) AS as_owner,
+            AND (relation::oid = ANY (:'of_owners') OR :schema.owner_can_write(relation)) AS as_owner,
         relation::oid IN (SELECT f.relation FROM code f WHERE kind = 'Check') AS has_checks
     FROM :schema.user_relations
 ) tables;

@@ -4,6 +4,7 @@ CREATE SCHEMA vmproxy_cutover;
 \ir tables.sql
 \ir markers.sql
 \ir identities.sql
+\ir forbid-ddl.sql
 \ir ddl-log.sql
 \ir unstreamed.sql
 \ir replay.sql

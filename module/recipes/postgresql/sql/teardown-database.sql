@@ -25,6 +25,7 @@ WHERE nspname = 'vmproxy_cutover' AND rolsuper AND to_regclass('vmproxy_cutover.
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_rewrite;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_ddl;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_drop;
+    DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_guard;
 
     -- A client's statement fails with "cache lookup failed" if the publication disappears just after it was found for a table.
     -- The tables therefore leave first, unless they are locked, and the statements that are running get time to pass that point.

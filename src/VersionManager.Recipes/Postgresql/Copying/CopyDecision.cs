@@ -13,7 +13,8 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
     );
     public static readonly Rule CountersRepeat = Rule.Warning(
         Harm.WrongResult,
-        "The target's {counters} are {lag} lower, so clients that store them will see them repeat."
+        "The target's {counters} are {lag} lower, so clients that store them will see them repeat.",
+        "An upgrade keeps them if POSTGRES_COPY_METHOD is physical. Its check then names any obstacle."
     );
     public static readonly Rule StoredCounters = Rule.Refusal(
         "{counters} would go back by {lag}, and are stored by {objects}",

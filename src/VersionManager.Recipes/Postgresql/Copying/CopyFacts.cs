@@ -2,6 +2,7 @@ using System.Globalization;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
@@ -78,14 +79,16 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
 
     public IReadOnlyList<RoleCode> Code { get; init; } = [];
 
-    public static CopyFacts Observe(ServerPair servers)
+    /// <param name="servers">The source and the target.</param>
+    /// <param name="standsFor">The later version that an older target stands in for.</param>
+    public static CopyFacts Observe(ServerPair servers, int? standsFor = null)
     {
         using Session source = servers.Source.Open();
         using Session target = servers.Target.Open();
         string extensions = target.Value<string>(
             "SELECT json_object_agg(name, default_version)::text FROM pg_available_extensions"
         );
-        bool isUpgrade = servers.Source.Major < servers.Target.Major;
+        bool isUpgrade = servers.Source.Major < servers.Target.Major || standsFor is not null;
         string? removed = isUpgrade ? RemovedBuiltIns(source, target) : null;
         // A template's objects matter only to pg_upgrade.
         List<Database> databases = servers.Source.Databases().FindAll(each => servers.Cutover.IsForward || !each.IsTemplate);
@@ -98,7 +101,7 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
         const string Version = "SELECT current_setting('server_version_num')::int";
         return new(
             source.Value<int>(Version),
-            target.Value<int>(Version),
+            standsFor ?? target.Value<int>(Version),
             servers.Cutover.IsForward,
             [.. objects.SelectMany(found => found.Traits)]
         )

@@ -70,15 +70,10 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication, F
     {
         var dump = new DatabaseDump(servers, database, snapshot);
         servers.Hook.Begin(meter.Fraction, $"Copying database {database.Name}");
-        List<RoleCode> code = replication.CheckRoleCode(database, CopyMethod.Logical);
-        // A restore builds its indexes after the rows, and the server does that as each table's owner.
-        Dictionary<long, string> ofOwners = code.Where(each =>
-                each.RunsForRows() && each is { Kind: not CodeKind.Index, OwnerCanLoad: true, Pattern: not null }
-            )
-            .DistinctBy(each => each.Relation)
-            .ToDictionary(each => each.Relation, each => each.Pattern!);
-        dump.Restore(meter, suspendsChecks: code.Exists(each => each.Kind == CodeKind.Check), ofOwners);
-        if (!database.IsTemplate)
+        dump.Restore(meter, () => replication.CheckRoleCode(database, CopyMethod.Logical));
+        if (database.IsTemplate)
+            servers.Target.Load(DatabaseDump.DropGuard, database.Staged());
+        else
             replication.PublishCopy(database);
         new CatalogComparison(servers, database, database.Staged()).CompleteCopy();
         servers.Hook.Begin(meter.Fraction, $"Comparing database {database.Name}");

@@ -38,6 +38,21 @@ internal static class MethodDecision
         "The rollback waits for version {version}, which {reason}."
     );
 
+    /// <summary>Below this size, a dump and restore is quicker than pg_upgrade.</summary>
+    private const long SmallestBytes = 128 << 20;
+
+    /// <summary>Whether an upgrade copies physically, unless there is an obstacle. The method is POSTGRES_COPY_METHOD.</summary>
+    public static bool WantsPhysical(string method, long bytes, CopyFacts facts) =>
+        method == "physical" || (method == "auto" && (bytes >= SmallestBytes || CopyDecision.PrefersPhysical(facts)));
+
+    /// <summary>The methods that a switch may choose after an import. Its guest can have further obstacles.</summary>
+    public static CopyMethod[] Foresee(string method, long bytes, CopyFacts facts, string? obstacle)
+    {
+        if (!facts.IsForward || obstacle is not null || !WantsPhysical(method, bytes, facts))
+            return [CopyMethod.Logical];
+        return method == "physical" ? [CopyMethod.Physical] : [CopyMethod.Logical, CopyMethod.Physical];
+    }
+
     public static Finding[] Upgrade(string method, string? obstacle) =>
         (method == "physical" ? PhysicalCopyImpossible : SlowerCopy).When(obstacle is not null, obstacle);
 

@@ -20,9 +20,6 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
 {
     public const string Upgrading = "Running pg_upgrade";
 
-    /// <summary>Below this size, a dump and restore is quicker than pg_upgrade.</summary>
-    private const long SmallestBytes = 128 << 20;
-
     /// <summary>A dump does not reset these, so those of a database would change its restored defaults and expressions.</summary>
     private const string ParserSettings = "--array_nulls=on --transform_null_equals=off --lc_monetary=C";
 
@@ -47,10 +44,8 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
     {
         warnings = [];
         string method = _options.CopyMethod;
-        if (!servers.Cutover.IsForward || method == "logical")
-            return false;
-        bool isSmall = BaseBackup.Size(servers.Source) < SmallestBytes;
-        if (method == "auto" && isSmall && !CopyDecision.PrefersPhysical(replication.Facts))
+        long bytes = BaseBackup.Size(servers.Source);
+        if (!servers.Cutover.IsForward || !MethodDecision.WantsPhysical(method, bytes, replication.Facts))
             return false;
         warnings = MethodDecision.Upgrade(method, FindObstacle()).Require();
         return warnings is [];
@@ -153,19 +148,25 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
             servers.Target.Load("DROP SCHEMA IF EXISTS public;", database.Name);
     }
 
+    /// <summary>The obstacles that are known before an import, when there is no target yet.</summary>
+    public static string? SourceObstacle(Server source, Server? target, CopyFacts facts)
+    {
+        if ((source.BackgroundWriter(target) ?? CopyDecision.PhysicalObstacle(facts)) is string obstacle)
+            return obstacle;
+        if (source.Value<bool>("SELECT bool_or(datname ~ '[^ -~]' AND pg_encoding_to_char(encoding) <> 'UTF8') FROM pg_database"))
+            return "pg_upgrade may fail on a database that is not in UTF-8 and whose name is not in ASCII";
+        return null;
+    }
+
     private string? FindObstacle()
     {
         Server source = servers.Source;
-        if ((BaseBackup.Obstacle(_options) ?? source.BackgroundWriter(servers.Target)) is string obstacle)
+        if ((BaseBackup.Obstacle(_options) ?? SourceObstacle(source, servers.Target, replication.Facts)) is string obstacle)
             return obstacle;
-        if (CopyDecision.PhysicalObstacle(replication.Facts) is string bug)
-            return bug;
         if (source.Major > servers.Target.Major || !Libc.IsExecutable(Path.Join(_options.Bin, "pg_upgrade")))
             return "the newer release has no pg_upgrade that can convert the source";
         if (source.Major == servers.Target.Major && Tablespaces.ExistIn(source))
             return "pg_upgrade refuses tablespaces within one major version";
-        if (source.Value<bool>("SELECT bool_or(datname ~ '[^ -~]' AND pg_encoding_to_char(encoding) <> 'UTF8') FROM pg_database"))
-            return "pg_upgrade may fail on a database that is not in UTF-8 and whose name is not in ASCII";
         try
         {
             string running = source.Value<string>("SHOW server_version").Split(' ')[0];

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
@@ -123,7 +124,8 @@ internal sealed class Replication(ServerPair servers)
     public void PublishCopy(Database database)
     {
         // Without the extension plpgsql, nothing is hidden.
-        const string Clear = "DROP SCHEMA IF EXISTS vmproxy_cutover CASCADE; DROP PUBLICATION IF EXISTS vmproxy_cutover;";
+        const string Clear =
+            $"{DatabaseDump.DropGuard} DROP SCHEMA IF EXISTS vmproxy_cutover CASCADE; DROP PUBLICATION IF EXISTS vmproxy_cutover;";
         string tables = servers.Source.Psql(database.Name).Scripts("export-publication").Run();
         string avoided = CopyDecision.Literal(new CopyDecision(Facts, CopyMethod.Logical).Avoided());
         WithSchemaOptions(servers.Target.Loader(database.Staged()), avoided)

@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Cutovers;
+using VersionManager.Recipes.Postgresql.Dumps;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 

@@ -12,6 +12,10 @@ namespace VersionManager.Recipes.Postgresql.Dumps;
 /// <param name="snapshot">An exported snapshot, or null for a database that nobody writes to.</param>
 internal sealed class DatabaseDump(ServerPair servers, Database database, string? snapshot = null)
 {
+    /// <summary>Drops the event trigger with which <see cref="Restore"/> keeps roles' functions from running DDL.</summary>
+    public const string DropGuard = $"DROP SCHEMA {GuardSchema} CASCADE;";
+
+    private const string GuardSchema = "vmproxy_cutover_restore";
     private const string Asynchronous = "SET synchronous_commit = off;\n";
 
     private Tool SourcePsql => servers.Source.Psql(database.Name);
@@ -48,14 +52,24 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
     public string ExtensionCheck() => SourcePsql.Scripts("export-extension-columns").Run();
 
     /// <param name="meter">Measures the rows.</param>
-    /// <param name="suspendsChecks">Whether checks call the functions of ordinary roles.</param>
-    /// <param name="ofOwners">The tables that their owners must load, as patterns by OID.</param>
-    public void Restore(CopyMeter meter, bool suspendsChecks, Dictionary<long, string> ofOwners)
+    /// <param name="checkCode">Returns the code of ordinary roles, or throws if there has been DDL since the snapshot.</param>
+    public void Restore(CopyMeter meter, Func<List<RoleCode>> checkCode)
     {
+        // pg_dump prints parts of a definition as they are now, whatever its snapshot is, so the check must come after it.
+        string beforeRows = CreationScript(database.Staged()) + Asynchronous + Definitions("--section=pre-data");
+        string afterRows = Definitions("--section=post-data");
+        List<RoleCode> code = checkCode();
+        RoleCode[] owned = [.. code.Where(each => each.RunsForRows() && each.OwnerCanLoad)];
+        // The indexes are built after the rows, and the server does that as each table's owner.
+        Dictionary<long, string> ofOwners = owned
+            .Where(each => each is { Kind: not CodeKind.Index, Pattern: not null })
+            .DistinctBy(each => each.Relation)
+            .ToDictionary(each => each.Relation, each => each.Pattern!);
+
         Server target = servers.Target;
-        target.Load(CreationScript(database.Staged()) + Asynchronous + Definitions("--section=pre-data"));
+        target.Load($"{beforeRows}CREATE SCHEMA {GuardSchema};\n\\set schema {GuardSchema}\n{PsqlSession.Include("forbid-ddl")}");
         Tool withRoutines = WithRoutines(target.Loader(database.Staged()));
-        if (suspendsChecks)
+        if (code.Exists(each => each.Kind == CodeKind.Check))
             withRoutines.Scripts("suspend-checks").Run();
 
         // These come first, because a generated column can need them, as ST_Transform needs spatial_ref_sys.
@@ -82,10 +96,11 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
         servers.Hook.Progress(meter.Fraction, $"{activity}: building indexes");
         using RunningTool loader = withRoutines.With("--file=-").Start();
         loader.Write(Asynchronous);
-        Tool source = WithRoutines(SourcePsql).With(BeginSnapshot);
+        Tool source = WithRoutines(SourcePsql.Set("of_owners", $"{{{string.Join(',', owned.Select(each => each.Relation))}}}"))
+            .With(BeginSnapshot);
         if (ofOwners.Count > 0)
             Pipe(source.Set("tables", $"{{{string.Join(',', ofOwners.Keys)}}}").Scripts("export-rows"), loader, meter);
-        loader.Write($"CALL pg_temp.resume_checks();\n{Definitions("--section=post-data")}BEGIN;\n");
+        loader.Write($"CALL pg_temp.resume_checks();\n{afterRows}BEGIN;\n");
         Pipe(source.Set("views", "relispopulated").Scripts("export-views", "export-foreign-keys"), loader, meter);
         // Creating an extension can change the settings, as postgis_topology changes the search path.
         loader.Write(SourcePsql.Set("copy", database.Staged()).Scripts("export-database-settings").Run());

@@ -8,11 +8,13 @@ using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Phases;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Settings;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
 /// <summary>Runs the switch's check of the databases on the host, with an empty temporary server as the target.</summary>
-internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProcess process, ServerFacts server)
+/// <remarks>The programs of another Debian suite cannot run on the host, so the source's stand in for them.</remarks>
+internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProcess process, ServerFacts server, bool isOfSuite)
 {
     public static readonly Rule TargetDoesNotStart = Rule.Refusal(
         "PostgreSQL {version} does not start with the server's locale and preloaded libraries: {error}."
@@ -31,6 +33,8 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
 
     private bool IsForward => plan.To > plan.From;
 
+    private string Programs => isOfSuite ? plan.FromPrograms : plan.ToPrograms;
+
     /// <summary>The refusals and warnings that hold for every method that the switch may choose.</summary>
     public static IEnumerable<Finding> Certain(IEnumerable<IEnumerable<Finding>> byMethod) =>
         byMethod
@@ -45,8 +49,7 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
             try
             {
                 Server source = Server.Connect(options, $"{plan.From}", process.Socket, options.Password);
-                CopyMethod[] methods = IsForward ? [CopyMethod.Logical, CopyMethod.Physical] : [CopyMethod.Logical];
-                return Examine(new(options, source, Server.Connect(options, $"{plan.To}", folder, "")), methods, folder);
+                return Foresee(new(options, source, Server.Connect(options, $"{plan.To}", folder, "")), folder);
             }
             finally
             {
@@ -54,6 +57,28 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
                 scratch.WaitFor(TimeSpan.FromSeconds(10));
             }
         });
+
+    private List<Finding> Foresee(ServerPair servers, string folder)
+    {
+        (Server source, string method) = (servers.Source, servers.Options.CopyMethod);
+        var copy = CopyFacts.Observe(servers, isOfSuite ? plan.To.Major * 10000 + plan.To.Minor : null);
+        // Unlike the temporary server, a newer version starts its WAL far ahead.
+        copy = copy with
+        {
+            HasHigherWalPosition = IsForward,
+        };
+        string? obstacle = IsForward ? PhysicalCopy.SourceObstacle(source, null, copy) : null;
+        // The extensions of a suite may make even a small copy physical.
+        long bytes = isOfSuite ? long.MaxValue : BaseBackup.Size(source);
+        List<Finding> findings = Examine(servers, copy, MethodDecision.Foresee(method, bytes, copy, obstacle), folder);
+        if (method == "physical")
+            findings.AddRange(MethodDecision.Upgrade(method, obstacle));
+        if (IsForward)
+            return findings;
+        long timeline = source.Value<long>("SELECT timeline_id::bigint FROM pg_control_checkpoint()");
+        (string mode, string command) = (server["archive_mode"], server["archive_command"]);
+        return [.. findings, .. SettingsDecision.ArchiveOfDowngrade(mode, command, timeline, source.WalPosition())];
+    }
 
     private Options Describe(string folder) =>
         new(
@@ -66,7 +91,7 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
                     ["VM_VERSION"] = $"{(IsForward ? plan.To : plan.From)}",
                     ["VM_DIRECTION"] = IsForward ? "forward" : "reverse",
                     ["VM_PHASE"] = "check",
-                    ["POSTGRES_BIN"] = IsForward ? plan.ToPrograms : plan.FromPrograms,
+                    ["POSTGRES_BIN"] = IsForward ? Programs : plan.FromPrograms,
                     ["POSTGRES_PORT"] = process.Port,
                     ["POSTGRES_USER"] = server.User,
                 }
@@ -76,7 +101,7 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
     // Only the service's account can enter the folder, which has the server's only socket.
     private RunningTool Start(string folder)
     {
-        Tool Program(string name) => Host.Command($"{plan.ToPrograms}/{name}") with { Folder = folder };
+        Tool Program(string name) => Host.Command($"{Programs}/{name}") with { Folder = folder };
         RunningTool? running = null;
         try
         {
@@ -91,10 +116,7 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
                 "--shared_buffers=16MB",
                 $"--shared_preload_libraries={server["shared_preload_libraries"]}",
             ];
-            Tool postgres = Host.Command(
-                "setpriv",
-                ["--pdeathsig=QUIT", $"{plan.ToPrograms}/postgres", "-D", "data", .. settings]
-            );
+            Tool postgres = Host.Command("setpriv", ["--pdeathsig=QUIT", $"{Programs}/postgres", "-D", "data", .. settings]);
             running = (postgres with { Folder = folder }).Start();
             Tool ready = Program("pg_isready").With("-h", folder, "-p", process.Port, "-U", server.User, "-d", "postgres");
             Waiting.Until(() => running.HasExited || ready.TryText() is not null, TimeSpan.FromMinutes(1), "It does not respond");
@@ -105,18 +127,19 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
         catch (HookException error)
         {
             running?.Dispose();
-            throw new HookException($"{TargetDoesNotStart.Of(plan.To, error.Message.TrimEnd('.'))}");
+            throw new HookException($"{TargetDoesNotStart.Of(isOfSuite ? plan.From : plan.To, error.Message.TrimEnd('.'))}");
         }
     }
 
     /// <param name="servers">The source, and an empty target.</param>
+    /// <param name="copy">Their facts. The target may stand in for a later version.</param>
     /// <param name="methods">Those that the switch may choose.</param>
     /// <param name="hostFolder">See <see cref="Trial"/>.</param>
-    public static List<Finding> Examine(ServerPair servers, CopyMethod[] methods, string? hostFolder)
+    public static List<Finding> Examine(ServerPair servers, CopyFacts copy, CopyMethod[] methods, string? hostFolder)
     {
-        var copy = CopyFacts.Observe(servers);
         SourceFacts source = Check.Read(servers.Source, "check-server", CatalogJson.Default.SourceFacts);
         TargetFacts target = Check.Read(servers.Target, "describe-target", CatalogJson.Default.TargetFacts);
+        target = target with { Major = copy.TargetVersion / 10000 };
         PrimaryFacts With(CopyMethod method) =>
             new(servers.Request, source, target, method)
             {
@@ -146,7 +169,7 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
             if (!decisions[0].AllowsTrial)
                 untried.Add(database.Name);
         }
-        if (findings.Texts(Severity.Refusal) is [])
+        if (findings.Texts(Severity.Refusal) is [] && target.Major == servers.Target.Major)
             new Trial(servers, isLogical: methods is [CopyMethod.Logical], hostFolder).Run(except: untried);
         return findings;
     }

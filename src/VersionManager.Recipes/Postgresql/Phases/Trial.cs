@@ -77,13 +77,7 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         if (found is ["f", ""])
             return;
         string copy = $"vmproxy_cutover_trial_{database.Oid}";
-        string definitions = mayRestore ? ReadDefinitions(database) : "";
-        // A role may have added a call of its function since the check, and the restore would run that as a superuser.
-        if (
-            definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal)
-            && (hostFolder is not null || HasCodeInDefinitions(database))
-        )
-            definitions = "";
+        string definitions = mayRestore ? ReadSafeDefinitions(database) : "";
         string script =
             new DatabaseDump(servers, database).CreationScript(copy, withTablespace: false)
             + $"SET synchronous_commit = off;\n\\set ECHO errors\n{found[1]}{definitions}";
@@ -99,15 +93,22 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
             _hook.Report([Setbacks.TrialTimedOut.Of(database.Name)]);
     }
 
-    private bool HasCodeInDefinitions(Database database)
+    // A role may have added a call of its function since the check, and the restore would run that as a superuser. It could also
+    // drop it again, so the dump gets the snapshot of this query.
+    private string ReadSafeDefinitions(Database database)
     {
-        const string Query = "--command=SELECT 1 FROM pg_temp.foreign_code() WHERE is_in_definition";
-        return servers.Source.Psql(database.Name).Set("schema", "pg_temp").Scripts("tables").With(Query).Run() != "";
+        const string Export = """
+            BEGIN ISOLATION LEVEL REPEATABLE READ;
+            SELECT pg_export_snapshot() WHERE NOT EXISTS (SELECT FROM pg_temp.foreign_code() WHERE is_in_definition);
+            """;
+        using var session = new PsqlSession(servers.Source.Psql(database.Name).Set("schema", "pg_temp").Scripts("tables"));
+        string definitions = session.Run(Export).Trim() is [_, ..] snapshot ? ReadDefinitions(database, snapshot) : "";
+        return hostFolder is not null && definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal) ? "" : definitions;
     }
 
-    private string ReadDefinitions(Database database)
+    private string ReadDefinitions(Database database, string? snapshot = null)
     {
-        var dump = new DatabaseDump(servers, database);
+        var dump = new DatabaseDump(servers, database, snapshot);
         return dump.Definitions("--schema-only", "--no-owner", "--no-privileges", "--no-subscriptions", "--no-tablespaces")
             + $"\\set ECHO none\n{servers.Source.Psql(database.Name).Scripts("export-foreign-keys").Run()}"
             + (isLogical ? dump.ExtensionCheck() : "");

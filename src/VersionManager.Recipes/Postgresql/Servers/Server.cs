@@ -213,14 +213,15 @@ internal sealed class Server
         ) && HasLabel(CronLabel);
 
     /// <summary>Names a preloaded library that may write to a copy which has the databases' real names.</summary>
-    /// <param name="copy">The server that would hold the copy.</param>
+    /// <param name="copy">The server that would hold the copy; null if this recipe has yet to start it.</param>
     /// <remarks>A recipe that suspends pg_cron also makes an inactive server read-only, which stops pg_partman.</remarks>
-    public string? BackgroundWriter(Server copy) =>
+    public string? BackgroundWriter(Server? copy) =>
         Value<string>("SHOW shared_preload_libraries")
             .Split([',', '"'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .Select(Path.GetFileNameWithoutExtension)
             .FirstOrDefault(library =>
-                !PassiveLibraries.Contains(library) && !(library is "pg_cron" or "pg_partman_bgw" && copy.HasLabel(CronLabel))
+                !PassiveLibraries.Contains(library)
+                && !(library is "pg_cron" or "pg_partman_bgw" && copy?.HasLabel(CronLabel) != false)
             )
             is string name
             ? $"version {Version} preloads {name}, which may write in the background"

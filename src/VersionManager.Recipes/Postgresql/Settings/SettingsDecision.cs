@@ -44,6 +44,7 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
     public static readonly Rule SettingsDiffer = Rule.Warning(Harm.None, "Settings differ in version {version}: {changes}.");
     public static readonly Rule DefaultsDiffer = Rule.Fact(PlanTopic.Copy, "Defaults differ in version {version}: {changes}.");
 
+    private const long SafeWalDistance = 1L << 40;
     private readonly SwitchRequest _request = facts.Request;
     private readonly ServerSettings[] _servers = [facts.Source, facts.Target];
 
@@ -181,12 +182,17 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         let rule = !_request.Accepts(source.Name) && now is "0700" or "" ? HostSocketCloses : HostSocketChanges
         select rule.Of(source.Name, SettingChange.Quote(source.Now), SettingChange.Quote(now), _request.To);
 
+    /// <summary>For an older version that does not exist yet. Only a newer one gets WAL file names of its own.</summary>
+    public static Finding[] ArchiveOfDowngrade(string mode, string command, long timeline, decimal wal) =>
+        ArchiveNamesCollide.When(mode != "off" && CanOverwrite(command) && timeline == 1 && wal < SafeWalDistance);
+
+    private static bool CanOverwrite(string? command) => command is not (null or "" or "off") && !PgBackRest().IsMatch(command);
+
     private Finding[] Archive()
     {
         string? command = facts.Source.Find("archive_command")?.Now;
         bool isShared =
-            command is not (null or "" or "off")
-            && !PgBackRest().IsMatch(command)
+            CanOverwrite(command)
             && _servers.All(server =>
                 server.Find("archive_mode")?.Now != "off" && server.Find("archive_command")?.Now == command
             );
@@ -194,7 +200,7 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         bool areClose =
             !facts.IsBeforePhysicalCopy
             && facts.Source.Timeline == facts.Target.Timeline
-            && Math.Abs((facts.Source.Wal - facts.Target.Wal) ?? 0) < 1L << 40;
+            && Math.Abs((facts.Source.Wal - facts.Target.Wal) ?? 0) < SafeWalDistance;
         return (areClose ? ArchiveNamesCollide : SameArchiveCommand).When(isShared);
     }
 

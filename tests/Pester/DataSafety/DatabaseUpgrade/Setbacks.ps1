@@ -25,6 +25,31 @@ It 'waits for a unit whose server is already up, as just after a boot' {
     $run.Errors | Should -BeNullOrEmpty
 }
 
+It 'refuses transaction ids that a logical copy would repeat, before any restart' {
+    function Set-Epoch([int] $Epoch) {
+        Invoke-Host $machine "systemctl stop postgresql@15-main
+            runuser -u postgres -- $older/pg_resetwal --epoch=$Epoch /var/lib/postgresql/15/main >/dev/null
+            systemctl start postgresql@15-main"
+    }
+    Set-Epoch 1
+    try {
+        $physical = Invoke-Upgrade 18 @{ WhatIf = $true }
+        $logical = Invoke-Upgrade 18 @{ WhatIf = $true; Setting = @{ POSTGRES_COPY_METHOD = 'logical' } }
+        # The command reads another suite's version from Debian's mirror, so this runs only its check.
+        $folder = (New-Item "$($machine.Folder)/tmp/suite/bin/host" -ItemType Directory -Force).Parent.Parent.FullName
+        Copy-Item (Get-RepositoryFile 'module/recipes/postgresql/sql') $folder -Recurse
+        Copy-Item (Get-RepositoryFile 'out/vmproxy/vmrecipe') "$folder/bin/host"
+        $ofSuite = Invoke-Host $machine "chmod -R a+rX /tmp/suite; cd /; VM_SUITE_VERSION=17.6 VM_APPLICATION=db VM_PORT=5432 \
+            VM_SUITE_PROGRAMS=/usr/lib/postgresql/17/bin VM_ADDRESS=$($machine.Address) POSTGRES_COPY_METHOD=logical \
+            VM_HOST_LISTENERS=1 /tmp/suite/bin/host/vmrecipe any host plan-upgrade 2>&1 | tail -n 1; rm -r /tmp/suite"
+    }
+    finally { Set-Epoch 0 }
+
+    $physical.Errors | Should -BeNullOrEmpty
+    "$($logical.Errors)" | Should -BeLike '*nothing was changed*POSTGRES_COPY_METHOD is physical*CountersRepeat*'
+    "$ofSuite" | Should -BeLike '*CountersRepeat*'
+}
+
 It 'hands the server back as it was when the switch fails' {
     $run = Invoke-UnderClients { Invoke-Upgrade 18 @{ MaxPause = '1ms' } }
 

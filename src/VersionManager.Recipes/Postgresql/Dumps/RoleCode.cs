@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
 
-namespace VersionManager.Recipes.Postgresql.Copying;
+namespace VersionManager.Recipes.Postgresql.Dumps;
 
 /// <summary>What calls a role's function. foreign-code.sql prints these names.</summary>
 internal enum CodeKind
