@@ -20,7 +20,7 @@ internal static class UnsavedFiles
         group each.Node by (Version: $"{each.Health.Application} {each.Health.Version}", Folders: folders) into nodes
         select FilesInMemory.Of(nodes.Key.Version, nodes.Key.Folders, NodeNames.Of(nodes));
 
-    /// <summary>Makes the nodes look now. One that does not respond is skipped: it saves such files when it stops a guest.</summary>
+    /// <summary>Makes the nodes look now. One that does not respond is skipped: it saves the files at the stop.</summary>
     /// <param name="work">The command's output and cancellation.</param>
     /// <param name="nodes">The nodes to ask.</param>
     /// <param name="application">The application's name.</param>
