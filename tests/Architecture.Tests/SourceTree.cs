@@ -67,6 +67,15 @@ internal sealed class SourceTree
             );
     }
 
+    /// <summary>What every project's sources may refer to.</summary>
+    public static IEnumerable<MetadataReference> Libraries => s_libraries;
+
+    /// <summary>The project's own files, by their paths in it.</summary>
+    public IEnumerable<(string File, SemanticModel Model)> Files =>
+        from tree in _compilation.SyntaxTrees
+        where IsOwn(tree)
+        select (Relative(tree), _compilation.GetSemanticModel(tree));
+
     private IEnumerable<string> DeclaredNames(SyntaxTree tree)
     {
         SemanticModel model = _compilation.GetSemanticModel(tree);
