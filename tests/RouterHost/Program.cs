@@ -154,6 +154,8 @@ internal static class Program
         );
         using StreamReader reader = new(stream);
         host.Say("peersays " + await reader.ReadLineAsync());
+        if (stream.IsUncertified)
+            host.Say("uncertified");
     }
 
     private static RouterOptions With(RouterOptions options, string[] pair) =>
@@ -171,9 +173,16 @@ internal static class Program
             "flowCacheByFilters" => options with { FlowCacheByFilters = bool.Parse(pair[1]) },
             "threads" => options with { Threads = int.Parse(pair[1], CultureInfo.InvariantCulture) },
             "fleet" => options with { Authentication = Member(pair[1]) },
+            "older" => WithOlder(options, IPAddress.Parse(pair[1])),
             "nftServer" => options with { Tools = new ToolRunner { NftServer = pair[1].Split(' ') } },
             _ => throw new ArgumentException($"'{pair[0]}' is no option."),
         };
+
+    private static RouterOptions WithOlder(RouterOptions options, IPAddress peer)
+    {
+        options.Authentication.Join(options.Authentication.Certificate, [peer]);
+        return options;
+    }
 
     // Of a fleet, by the files in a folder; "-" for a certificate that is lost.
     private static PeerAuthentication Member(string folder)
@@ -295,6 +304,8 @@ internal static class Program
 
         public async Task HandleAsync(PeerStream stream, PeerRequest request, CancellationToken cancellation)
         {
+            if (stream.IsUncertified)
+                Say($"uncertified {request.Peer}");
             await stream.WriteAsync(
                 System.Text.Encoding.UTF8.GetBytes($"{request.Purpose} {request.Application} {request.Version}\n"),
                 cancellation

@@ -9,7 +9,8 @@ namespace VersionManager.DataPath.Peers;
 /// <summary>
 /// What this node demands of a host before it takes it for a node: that it proves itself by its <see cref="NodeCertificate"/>.
 /// Nodes that were known before may carry on their guests' traffic without one, so that a running fleet gets its key one node
-/// after another. One of them may be a stranger, so they exchange no releases and no tombstones.
+/// after another. One of them may be a stranger, so they exchange no releases and no tombstones, and their other streams are
+/// <see cref="PeerStream.IsUncertified"/>.
 /// </summary>
 /// <remarks>It demands nothing until <see cref="Join"/> or <see cref="Isolate"/>, one of which a daemon calls first.</remarks>
 public sealed class PeerAuthentication
@@ -36,6 +37,9 @@ public sealed class PeerAuthentication
 
     /// <summary>Whether the node has never had a fleet key, and therefore has no peers.</summary>
     public bool IsIsolated => _state.IsIsolated;
+
+    /// <summary>Whether it demands anything.</summary>
+    internal bool IsClosed => _state.IsClosed;
 
     /// <summary>Accepts no host as a peer until the node joins a fleet.</summary>
     public void Isolate() => _state = new State(IsClosed: true, Certificate: null, []) { IsIsolated = true };

@@ -109,6 +109,7 @@ public sealed class PeerConnector(
         CancellationToken cancellation
     )
     {
+        bool isUncertified = certificate is null && authentication is { IsClosed: true };
         Socket socket = open?.Invoke() ?? new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.NoDelay = true;
         try
@@ -123,7 +124,7 @@ public sealed class PeerConnector(
             await stream.WriteAsync(request, cancellation);
             ReceivedHeader answer = await ReceivedHeader.ReadAsync(stream, cancellation);
             Check(node, answer, what);
-            return new PeerStream(socket, stream, answer.Rest);
+            return new PeerStream(socket, stream, answer.Rest) { IsUncertified = isUncertified };
         }
         catch (SocketException error)
         {

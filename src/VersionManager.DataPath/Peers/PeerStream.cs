@@ -35,6 +35,9 @@ public sealed class PeerStream : Stream
     /// <inheritdoc/>
     public override bool CanRead => true;
 
+    /// <summary>Whether the peer is accepted only because it was one before the fleet had a key. It may be a stranger.</summary>
+    public bool IsUncertified { get; init; }
+
     /// <inheritdoc/>
     public override bool CanWrite => true;
 

@@ -21,8 +21,12 @@ internal sealed class PeerStreamServer(RouterContext context)
     /// <param name="already">What was received behind the header.</param>
     /// <param name="request">What the header asks for.</param>
     /// <param name="isTrusted">Whether the sender counts as a node without a certificate.</param>
-    public void Begin(Socket socket, byte[] already, PeerRequest request, bool isTrusted) =>
-        Run(request.Peer, request.Purpose, cancellation => ServeAsync(new(socket, already), request, isTrusted, cancellation));
+    public void Begin(Socket socket, byte[] already, PeerRequest request, bool isTrusted)
+    {
+        Run(request.Peer, request.Purpose, cancellation => ServeAsync(Open(), request, isTrusted, cancellation));
+
+        PeerStream Open() => new(socket, already) { IsUncertified = context.Options.Authentication.IsClosed };
+    }
 
     /// <summary>Begins to serve a stream that begins with <see cref="FirstOfTls"/>.</summary>
     /// <param name="socket">The connection.</param>

@@ -61,8 +61,8 @@ internal static class FleetSplit
 
     /// <summary>What to do about a node's <see cref="VmNode.KeylessNodes"/>.</summary>
     public static string OfEarlierPeers(IEnumerable<string> addresses) =>
-        $"The earlier peers {string.Join(", ", addresses)} lack this fleet key. Their applications stay connected, but releases "
-        + "and tombstones are not exchanged. Run Install-VmNode on yours, with the same key. For any other, run "
+        $"The earlier peers {string.Join(", ", addresses)} lack this fleet key. Their applications stay connected, but releases, "
+        + "tombstones and cutovers are not exchanged. Run Install-VmNode on yours, with the same key. For any other, run "
         + "'vmproxy forget ADDRESS' on your nodes.";
 
     private static string NamesOf(IEnumerable<VmNode> nodes) => NodeNames.Of(nodes.Select(node => node.Name));

@@ -26,6 +26,9 @@ internal sealed class FakePeers
     /// <summary>Called before a stream is opened; may wait, like an address without an answer.</summary>
     public Func<IPAddress, CancellationToken, Task> Before { get; set; } = (_, _) => Task.CompletedTask;
 
+    /// <summary>The nodes that lack the fleet key which the others have. They themselves trust everybody.</summary>
+    public HashSet<IPAddress> Keyless { get; } = [];
+
     public void Join(IPAddress address, IPeerStreamHandler handler) => _nodes[address] = handler;
 
     public void Leave(IPAddress address) => _nodes.TryRemove(address, out _);
@@ -100,14 +103,16 @@ internal sealed class FakePeers
             SilentRelay.Carry(far, end, after);
             far = middle;
         }
-        _ = ServeAsync(handler, far, request, answer);
-        return new PeerStream(near, default);
+        _ = ServeAsync(handler, new(far, default) { IsUncertified = Distrusts(to, request.Peer) }, request, answer);
+        return new PeerStream(near, default) { IsUncertified = Distrusts(request.Peer, to) };
+
+        bool Distrusts(IPAddress node, IPAddress peer) => !Keyless.Contains(node) && Keyless.Contains(peer);
     }
 
-    private static async Task ServeAsync(IPeerStreamHandler handler, Socket socket, PeerRequest request, PeerAnswer answer)
+    private static async Task ServeAsync(IPeerStreamHandler handler, PeerStream opened, PeerRequest request, PeerAnswer answer)
     {
         using IDisposable? held = answer.Held;
-        using PeerStream stream = new(socket, default);
+        using PeerStream stream = opened;
         await handler.HandleAsync(stream, request, CancellationToken.None);
     }
 }

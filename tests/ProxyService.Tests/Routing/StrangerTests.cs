@@ -113,6 +113,29 @@ public sealed class StrangerTests(OffloadedNetwork network)
         await AssertNothingLearntAsync();
     }
 
+    [Fact]
+    public async Task Streams_OfAPeerFromBeforeTheKey_AreUncertifiedBothWays()
+    {
+        using TestFleetKey key = new();
+        using RoutedNode keyless = network.Add("d", IPAddress.Parse("10.77.9.6"), _ => []);
+        using RoutedNode keyed = network.Add(
+            "c",
+            IPAddress.Parse("10.77.9.5"),
+            own => [$"fleet={key.Write(own)}", $"older={keyless.Address}"]
+        );
+        foreach (RoutedNode node in new[] { keyless, keyed })
+        {
+            await node.AddGuestAsync("2.0", 1);
+            await node.Router.DoAsync("start " + node.Table("2.0", "2.0"));
+        }
+
+        Assert.Contains("uncertified", await keyed.Router.DoAsync($"connect {keyless.Address} greet"));
+        await keyless.Router.DoAsync($"connect {keyed.Address} greet");
+        await keyed.Router.HeardAsync($"uncertified {keyless.Address}");
+        Assert.DoesNotContain("uncertified", await network.A.Router.DoAsync($"connect {network.B.Address} greet"));
+        Assert.False(network.B.Router.Has($"uncertified {network.A.Address}"));
+    }
+
     /// <summary>As after a node was given another address. Without a header, its guests would reach other versions.</summary>
     [Fact]
     public async Task Guest_OfANodeThatLostItsCertificate_ReachesNoOtherNodeAndIsNotReached()

@@ -54,15 +54,20 @@ internal sealed class RecordExchange(
     public TrafficMessage Message(string application) => new(Traffic: Own(application), Progress: board.Of(application).Local);
 
     /// <summary>Applies a peer's record, and notes its progress.</summary>
+    /// <remarks>An uncertified peer may be a stranger, so its record changes nothing. It still counts in
+    /// <see cref="ClusterRules.Confirm"/>: a member that restarts while the fleet gets its key needs a majority.</remarks>
     public async Task<TrafficRecord> HearAsync(
         string application,
         string address,
         PeerTraffic peer,
         CutoverProgress? progress,
         PendingCutover? asked,
+        bool isUncertified,
         CancellationToken cancellation
     )
     {
+        if (isUncertified && !AwaitsDecisionOf(application, address))
+            return versions.View.TrafficOf(application);
         if (!await admission.AdmitsRecordAsync(application, address, peer, cancellation))
             return versions.View.TrafficOf(application);
         TrafficRecord record = versions.Apply(application, new TrafficEvent.PeerHeard(self.Value, address, peer, asked));
@@ -84,7 +89,15 @@ internal sealed class RecordExchange(
         {
             TrafficMessage response = await connection.SendAsync(request, deadline.Token);
             if (response.Traffic is { } peer)
-                await HearAsync(application, address, peer, response.Progress, request.Traffic!.Pending, deadline.Token);
+                await HearAsync(
+                    application,
+                    address,
+                    peer,
+                    response.Progress,
+                    request.Traffic!.Pending,
+                    connection.IsUncertified,
+                    deadline.Token
+                );
             return new PeerResponse(address, response.Traffic, Fence: response.Fence);
         }
         catch (RefusalException error)
@@ -104,6 +117,10 @@ internal sealed class RecordExchange(
     /// <summary>Exchanges records with several nodes at once, leaving out this one.</summary>
     public Task<PeerResponse[]> AskAsync(string application, IEnumerable<string> addresses, CancellationToken cancellation) =>
         Task.WhenAll(addresses.Except([self.Value]).Select(address => AskAsync(application, address, cancellation)));
+
+    // A cutover with an uncertified member gets this far only if it began before the key came. Clients wait for its decision.
+    private bool AwaitsDecisionOf(string application, string address) =>
+        versions.View.TrafficOf(application).Pending is { IsInDoubt: true } pending && pending.Cutover.Members.Contains(address);
 }
 
 /// <summary>The result of asking a peer for its record.</summary>

@@ -15,6 +15,17 @@ internal sealed class TrafficConnection(string address, string application, Traf
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
     private PeerStream? _stream;
 
+    /// <inheritdoc cref="PeerStream.IsUncertified"/>
+    public bool IsUncertified => _stream is { IsUncertified: true };
+
+    /// <summary>Why a cutover cannot include an earlier peer.</summary>
+    public static RefusalException LacksKey(string address) =>
+        new(
+            ProblemCode.PeerUnreachable,
+            $"{address} lacks the fleet key.",
+            $"Run Install-VmNode on it. If it is not yours, run 'vmproxy forget {address}' on your nodes."
+        );
+
     /// <exception cref="RefusalException">The request failed on the peer, or the connection did.</exception>
     public async Task<TrafficMessage> SendAsync(TrafficMessage request, CancellationToken cancellation)
     {
@@ -26,6 +37,8 @@ internal sealed class TrafficConnection(string address, string application, Traf
                 // A dry run has no heartbeats that would notice a power failure.
                 _stream.EnableKeepAlive(SilenceTimeout);
             }
+            if (IsUncertified && request.Traffic is null)
+                throw LacksKey(address);
             await request.WriteAsync(_stream, cancellation);
             TrafficMessage response =
                 await TrafficMessage.ReadAsync(_stream, cancellation)

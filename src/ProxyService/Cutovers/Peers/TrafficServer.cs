@@ -64,7 +64,11 @@ internal sealed class TrafficServer(
             clock,
             cancellation
         );
-        if (request?.Rollout is { } rollout)
+        if (stream.IsUncertified && request is { Traffic: null })
+        {
+            await new TrafficMessage(Problem: TrafficConnection.LacksKey(peer).ToProblem()).WriteAsync(stream, cancellation);
+        }
+        else if (request?.Rollout is { } rollout && !stream.IsUncertified)
         {
             await new TrafficMessage(Rollout: await rollouts(application, rollout, cancellation)).WriteAsync(
                 stream,
@@ -79,6 +83,7 @@ internal sealed class TrafficServer(
                 traffic,
                 request.Progress,
                 asked: null,
+                stream.IsUncertified,
                 cancellation
             );
             OpenFence? fence = record.Standing == Standing.Suspended ? await FenceAsync(application, cancellation) : null;
