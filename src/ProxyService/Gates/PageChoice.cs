@@ -48,13 +48,21 @@ internal sealed partial class PageChoice(ReleaseManifest old, ReleaseManifest ne
     /// <summary>The host names to try, the likeliest first.</summary>
     /// <param name="served">Those for which the gateway has seen a success.</param>
     /// <param name="settings">The application's settings, without secrets.</param>
-    public string[] Hosts(IEnumerable<string> served, IEnumerable<KeyValuePair<string, string>> settings)
+    /// <param name="certified">The name of the gateway's certificate, which may be a wildcard.</param>
+    public string[] Hosts(
+        IEnumerable<string> served,
+        IEnumerable<KeyValuePair<string, string>> settings,
+        string? certified = null
+    )
     {
         IEnumerable<string> configured =
             from variable in settings.Concat(next.Environment)
             where HostVariable().IsMatch(variable.Key)
             select HostName().Match(variable.Value).Value;
-        IEnumerable<string> all = served.Append(HookHost().Match(_hook).Groups[1].Value).Concat(configured);
+        IEnumerable<string> all = served
+            .Append(HookHost().Match(_hook).Groups[1].Value)
+            .Concat(configured)
+            .Append(HostName().Match(certified ?? "").Value);
         return [.. all.Where(host => host is not ("" or "localhost")).Distinct().Take(MaxHosts), "localhost"];
     }
 

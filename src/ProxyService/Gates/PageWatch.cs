@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
+using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
@@ -10,7 +11,14 @@ using VersionManager.ProxyService.Traffic;
 namespace VersionManager.ProxyService.Gates;
 
 /// <summary>Makes the <see cref="PageWatch"/> of two versions.</summary>
-internal sealed class PageWatches(IGuestHost guests, ReleaseStore store, HealthTable health, SettingStore settings)
+internal sealed class PageWatches(
+    IGuestHost guests,
+    ReleaseStore store,
+    HealthTable health,
+    SettingStore settings,
+    OwnAddress self,
+    GatewayCertificates certificates
+)
 {
     /// <summary>Null if a release is not on the node.</summary>
     public PageWatch? Create(ReleaseKey old, ReleaseKey next)
@@ -26,9 +34,10 @@ internal sealed class PageWatches(IGuestHost guests, ReleaseStore store, HealthT
                 .OfType<string>(),
             from setting in settings.Of(old.Application)
             where !setting.IsSecret
-            select KeyValuePair.Create(setting.Name, setting.Value)
+            select KeyValuePair.Create(setting.Name, setting.Value),
+            certificates.Find(old.Application)?.Current?.Name
         );
-        return new(old, next, choice, hosts, guests, health)
+        return new(old, next, choice, [.. hosts.Union([self.Value, "127.0.0.1"])], guests, health)
         {
             OldKeepsServing =
                 old != next
@@ -50,7 +59,7 @@ internal sealed class PageWatch(
 {
     private const int MaxRedirects = 2;
 
-    // For a site whose home page fails anyway. Any server can tell whether it has this file.
+    // For a site whose home page fails anyway, or needs a login. Any server can tell whether it has this file.
     private const string FallbackPath = "/robots.txt";
 
     private static readonly TimeSpan GuessTimeout = TimeSpan.FromSeconds(1);
@@ -160,7 +169,7 @@ internal sealed class PageWatch(
             Add(home = target, response = await guests.GetPageAsync(old, target, BaselineTimeout));
         foreach (string path in choice.HookPaths(port.New.Port).Take(1))
             await AskAsync(path);
-        if (speaksHttp && pages.All(page => page.Sample.Before >= 500))
+        if (speaksHttp && pages.All(page => page.Sample is { Before: >= 500 } or { IsRejected: true }))
             await AskAsync(FallbackPath);
         return pages;
 

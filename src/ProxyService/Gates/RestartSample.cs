@@ -50,7 +50,8 @@ internal sealed class RestartSample
         var snapshot = new RolloutSnapshot(
             new RolloutSample("", 0, MemberStage.Promoted, ExpectsRequests: true, null, null)
             {
-                Pages = pages,
+                // A restart cannot pause for an approval, and runs a release that has passed its rollout.
+                Pages = pages?.Where(page => page.IsWorse || !page.IsRejected).ToArray(),
                 AwaitsPages = Pages is not null && pages is null,
             },
             _record.Gates,

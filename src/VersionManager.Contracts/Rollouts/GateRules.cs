@@ -64,8 +64,11 @@ public static class GateRules
         ];
         if (results.Count == 0)
             results.Add(DescribeHealth([.. placed.Select(node => node.Sample.New!)]));
+        bool hasClients = placed.Any(node =>
+            node.Sample.New?.Routes?.Recent.Any(row => row is { IsFromClients: true, Class: < 4 }) == true
+        );
         results.AddRange(
-            OnEachNode(sample => IsCurrent(sample) ? PageGate.Evaluate(record.Gates, sample) : null)
+            OnEachNode(sample => IsCurrent(sample) ? PageGate.Evaluate(record.Gates, sample, hasClients) : null)
                 .OrderByDescending(result => result.Outcome)
                 .Take(1)
         );

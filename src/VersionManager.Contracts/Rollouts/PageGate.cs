@@ -12,7 +12,10 @@ internal static class PageGate
     private const double StartupSeconds = 20;
 
     /// <summary>Null if the node does not ask the versions.</summary>
-    public static GateResult? Evaluate(GatePolicy policy, RolloutSample sample)
+    /// <param name="policy">The limits.</param>
+    /// <param name="sample">A node's sample.</param>
+    /// <param name="hasClients">Whether other gates can judge clients' requests to the new version, on any node.</param>
+    public static GateResult? Evaluate(GatePolicy policy, RolloutSample sample, bool hasClients = false)
     {
         if (sample.AwaitsPages)
             return Result(GateOutcome.Inconclusive, "The node is still waiting for the responses to its own requests.");
@@ -25,6 +28,10 @@ internal static class PageGate
             return Result(GateOutcome.Inconclusive, $"{Describe(outage)} It worked at the start of the rollout.");
         if (pages.Any(ReachedApplication))
             return Result(GateOutcome.Passed, string.Join(" ", pages.Select(Describe))) with { Sample = pages.Length };
+        // One accepted status is enough: a server that rejects a host name does so for every path.
+        bool hasNoEvidence = !hasClients && sample.New?.Probes is null && pages.Length == sample.Pages.Count;
+        if (hasNoEvidence && Array.Find(pages, page => page.IsRejected) is { } rejected)
+            return Unexamined(rejected);
         string why = sample.Pages is [] ? "No port responds to HTTP in both versions." : "Nothing shows that either works.";
         return Result(GateOutcome.Skipped, string.Join(" ", sample.Pages.Select(Describe).Append(why)));
     }
@@ -42,6 +49,19 @@ internal static class PageGate
             return result;
         return result.Failed().Note($"If that is intended, use -AcceptStatus '{RouteOf(page)} {page.New}'.");
     }
+
+    // With a route and a status, it is a suspicion: clients return to the old version, and an approval accepts it.
+    private static GateResult Unexamined(PageSample page) =>
+        Result(
+            GateOutcome.Inconclusive,
+            $"{Describe(page)} The site may reject the node's Host header, and no client or health hook shows that the new "
+                + "version works. Give the application the setting SITE_HOST with its host name, or a health hook. "
+                + $"To skip this check, use -AcceptStatus '{RouteOf(page)} {page.New}'."
+        ) with
+        {
+            Route = RouteOf(page),
+            Status = page.New,
+        };
 
     private static string RouteOf(PageSample page) => $"GET {page.Path}";
 

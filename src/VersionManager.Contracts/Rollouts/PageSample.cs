@@ -20,4 +20,8 @@ public sealed record PageSample(string Path, int Before, int Old, int New, bool 
     /// <summary>Whether the new version fails where the old one does not.</summary>
     [JsonIgnore]
     public bool IsWorse => New >= 500 ? Old < 500 : IsStable && Old < 400 && New is 401 or 403 or 404 or 410;
+
+    /// <summary>Whether the new version responds as servers do that reject the node's address or its Host header.</summary>
+    [JsonIgnore]
+    public bool IsRejected => New is 400 or 403 or 421;
 }

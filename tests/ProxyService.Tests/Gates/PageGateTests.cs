@@ -12,12 +12,25 @@ namespace VersionManager.ProxyService.Tests.Gates;
 public sealed class PageGateTests
 {
     private static readonly ReleaseManifest Site = HealthNode.Two.Manifest with { Ports = ["tcp/7000", "udp/7000"] };
+    private static readonly PageSample Rejected = new("/", 400, 400, 400, true);
+    private static readonly VersionSample Idle = new(
+        new(2, 0),
+        HealthState.Healthy,
+        null,
+        0,
+        60,
+        new(RequestStatistics.Empty, RequestStatistics.Empty, RequestStatistics.Empty, LatencyHistogram.Empty, 0),
+        null
+    );
 
     [Theory]
     [InlineData(200, 200, 200, 0, GateOutcome.Passed)]
     [InlineData(404, 404, 404, 0, GateOutcome.Passed)]
     [InlineData(500, 500, 500, 0, GateOutcome.Skipped)]
-    [InlineData(400, 400, 400, 0, GateOutcome.Skipped)]
+    [InlineData(400, 400, 400, 0, GateOutcome.Inconclusive)]
+    [InlineData(403, 403, 403, 0, GateOutcome.Inconclusive)]
+    [InlineData(200, 200, 400, 0, GateOutcome.Inconclusive)]
+    [InlineData(400, 400, 500, 3, GateOutcome.Failed)]
     [InlineData(200, 200, 500, 1, GateOutcome.Inconclusive)]
     [InlineData(200, 200, 500, 3, GateOutcome.Failed)]
     [InlineData(404, 404, 500, 3, GateOutcome.Failed)]
@@ -36,6 +49,76 @@ public sealed class PageGateTests
             GateOutcome.Skipped,
             Evaluate(new() { Accepted = [new("GET", "/", "404")] }, new("/", 200, 200, 404, true) { Repeats = 9, Seconds = 9 })
         );
+
+    [Fact]
+    public void Evaluate_UnknownHostName_ReturnsTheClientsUntilOneApproval()
+    {
+        PageSample[] pages = [Rejected, Rejected with { Path = "/robots.txt" }];
+
+        GateResult result = ResultOf(new(), Idle, pages);
+
+        Assert.True(Suspicion.IsUrgent(Suspicion.Among([result])));
+        Assert.Contains("SITE_HOST", result.Message, StringComparison.Ordinal);
+        GatePolicy approved = RecordOf(new()).Accept(Suspicion.Acceptable([result])).Gates;
+        Assert.Equal(GateOutcome.Skipped, ResultOf(approved, Idle, pages).Outcome);
+    }
+
+    [Fact]
+    public void Evaluate_UnknownHostNameWithAHealthHook_IsSkipped() =>
+        Assert.Equal(GateOutcome.Skipped, ResultOf(new(), Idle with { Probes = Idle.Requests }, Rejected).Outcome);
+
+    [Theory]
+    [InlineData(200, GateOutcome.Skipped)]
+    [InlineData(400, GateOutcome.Inconclusive)]
+    public void Evaluate_UnknownHostName_IsSkippedOnceAClientWasServed(int status, GateOutcome expected)
+    {
+        VersionSample visited = Idle with { Routes = new([], [new("GET /", status, UrlKind.Known, 1)], [], 0) };
+
+        Assert.Equal(expected, ResultOf(new(), visited, Rejected).Outcome);
+    }
+
+    [Fact]
+    public void Hosts_HaveTheSettingAndTheCertificatesName() =>
+        Assert.Equal(
+            ["a.test", "b.test", "localhost"],
+            new PageChoice(Site, Site).Hosts([], [new("SITE_HOST", "a.test")], "*.b.test")
+        );
+
+    [Fact]
+    public async Task Guard_SiteAcceptsOnlyAnAddress_ReturnsToTheOldVersion()
+    {
+        await using NodeHarness node = await HealthNode.InRolloutAsync(
+            new(),
+            (key, request) =>
+                new(
+                    request.Host != "127.0.0.1" ? 400
+                    : key == HealthNode.Two.Key ? 500
+                    : 200
+                )
+        );
+
+        await node.AdvanceUntilAsync(() => node.Traffic().Active == HealthNode.One.Key.Version);
+
+        Assert.StartsWith("GET / got 500", node.Traffic().Rollout!.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Guard_HomePageNeedsALogin_ComparesAnotherPage()
+    {
+        await using NodeHarness node = await HealthNode.InRolloutAsync(
+            new(),
+            (key, request) =>
+                new(
+                    request.Path == "/" ? 403
+                    : key == HealthNode.Two.Key ? 500
+                    : 404
+                )
+        );
+
+        await node.AdvanceUntilAsync(() => node.Traffic().Active == HealthNode.One.Key.Version);
+
+        Assert.StartsWith("GET /robots.txt got 500", node.Traffic().Rollout!.Failure, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Ports_StoreOfAnUnknownProtocol_GetsNoRequest() =>
@@ -120,25 +203,19 @@ public sealed class PageGateTests
         Assert.Null(sample.Pages);
     }
 
-    private static GateOutcome Evaluate(GatePolicy policy, PageSample page)
-    {
-        var none = new Observations(
-            RequestStatistics.Empty,
-            RequestStatistics.Empty,
-            RequestStatistics.Empty,
-            LatencyHistogram.Empty,
-            0
-        );
-        var now = new VersionSample(new(2, 0), HealthState.Healthy, null, 0, 60, none, null);
-        return GateRules
+    private static GateOutcome Evaluate(GatePolicy policy, PageSample page) => ResultOf(policy, Idle, page).Outcome;
+
+    private static RolloutRecord RecordOf(GatePolicy policy) =>
+        new("shop", "", 1, Idle.Version, 0, RolloutState.Running, [new("n1", "", MemberStage.Promoted)], policy);
+
+    private static GateResult ResultOf(GatePolicy policy, VersionSample now, params PageSample[] pages) =>
+        GateRules
             .Evaluate(
-                new("shop", "", 1, now.Version, 0, RolloutState.Running, [new("n1", "", MemberStage.Promoted)], policy),
+                RecordOf(policy),
                 new Dictionary<string, RolloutSample>
                 {
-                    ["n1"] = new("", 0, MemberStage.Promoted, false, now, now) { Pages = [page] },
+                    ["n1"] = new("", 0, MemberStage.Promoted, false, now, now) { Pages = pages },
                 }
             )
-            .Single(result => result.Gate == GateRules.Pages)
-            .Outcome;
-    }
+            .Single(result => result.Gate == GateRules.Pages);
 }
