@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
+using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Ssh;
 
@@ -90,9 +91,14 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
             layout.DaemonPath
         );
         RemoteResult result = await node.Connection.RunAsync(command, null, cancellation).ConfigureAwait(false);
-        return result.ExitStatus == 0
-            ? NodeState.Bare(snapshot, nodes.TakeWhile(other => other.Name != snapshot.Name).Count())
-            : new NodeState(snapshot);
+        if (result.ExitStatus != 0)
+            return new NodeState(snapshot);
+        return NodeState.Bare(snapshot, nodes.TakeWhile(other => other.Name != snapshot.Name).Count()) with
+        {
+            KeptSettings = file.Settings.Values.Contains(null)
+                ? await KeptData.ReadSettingNamesAsync(node.Connection, _application, cancellation).ConfigureAwait(false)
+                : [],
+        };
     }
 
     private async Task<NodeState> ReadAsync(VmNode node, NodeSnapshot snapshot, CancellationToken cancellation)

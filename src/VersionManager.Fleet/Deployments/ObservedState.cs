@@ -74,6 +74,9 @@ internal sealed record NodeState(NodeSnapshot Snapshot)
     /// <summary>Whether it has never run a daemon.</summary>
     public bool IsBare { get; init; }
 
+    /// <summary>Of a bare host, the names of the settings that Uninstall-VmNode has kept. Its daemon will report them.</summary>
+    public IReadOnlyList<string> KeptSettings { get; init; } = [];
+
     /// <summary>Null unless its daemon has responded.</summary>
     public DeployedHost? Host { get; init; }
 

@@ -54,8 +54,8 @@ internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState>
     {
         foreach (string name in file.Secrets)
         {
-            NodeState[] lacking = [.. nodes.Where(node => Find(node, name) is null)];
-            NodeState[] others = [.. nodes.Except(lacking)];
+            NodeState[] lacking = [.. nodes.Where(node => Find(node, name) is null && !node.KeptSettings.Contains(name))];
+            NodeState[] others = [.. nodes.Where(node => Find(node, name) is not null)];
             string variable = $"$env:{DesiredState.SecretPrefix}{name}";
             if (lacking.Length > 0 && file.Settings[name] is null)
                 yield return $"A secret is missing: {name} on {NodeNames.Of(lacking)}. Set {variable}.";

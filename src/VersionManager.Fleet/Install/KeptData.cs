@@ -32,6 +32,28 @@ internal static class KeptData
             );
     }
 
+    /// <summary>The names of an application's settings and secrets that the next daemon will find.</summary>
+    public static async Task<string[]> ReadSettingNamesAsync(
+        NodeConnection connection,
+        string application,
+        CancellationToken cancellation
+    )
+    {
+        NodeFacts facts = await NodeFacts.ProbeAsync(connection, cancellation).ConfigureAwait(false);
+        RemoteResult result = await new RemoteScript(connection, facts, NodeErrorKind.InstallFailed)
+            .TryRunAsRootAsync(SettingNamesScript(connection.Layout.StateFolder, application), cancellation)
+            .ConfigureAwait(false);
+        return result.ExitStatus == 0 ? result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries) : [];
+    }
+
+    /// <summary>Prints those names, and no value. The later lists of the file have former values.</summary>
+    public static string SettingNamesScript(string stateFolder, string application) =>
+        $$"""
+            sed -n '/^  "settings": \[$/,/^  ]/p' {{ShellText.Quote(stateFolder + "/state/settings.json")}} |
+                grep -A1 -F {{ShellText.Quote($"\"application\": \"{application}\",")}} |
+                sed -n 's/^ *"name": "\(.*\)",$/\1/p'
+            """;
+
     /// <summary>Shell commands that move such data out of the daemon's folder, and print a line for each kept folder.</summary>
     /// <param name="stateFolder">The daemon's folder.</param>
     /// <param name="keepsAll">Whether that folder stays.</param>

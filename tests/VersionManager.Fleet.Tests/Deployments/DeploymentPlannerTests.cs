@@ -275,6 +275,16 @@ public sealed class DeploymentPlannerTests
     }
 
     [Fact]
+    public async Task Plan_ForAnUninstalledHostThatKeptItsSecret_DoesNotAskForIt()
+    {
+        ModelDeployment model = await EditedAsync("no secret");
+        model["n2"].IsInstalled = false;
+
+        Assert.Empty(model.Plan().Problems);
+        Assert.StartsWith("Install the daemon on n2.", model.Text(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Run_ForAHostThatReturnsAfterARotation_ReplacesItsSecret()
     {
         ModelDeployment model = await EditedAsync("delete n2, other secret, update");

@@ -46,7 +46,12 @@ internal sealed class ModelHost(int number)
     {
         var snapshot = new NodeSnapshot(Name, Address) { SupportsPruning = true };
         if (IsDown || !IsInstalled)
-            return IsDown ? new(snapshot with { Error = $"{Name} is down." }) : NodeState.Bare(snapshot, number);
+            return IsDown
+                ? new(snapshot with { Error = $"{Name} is down." })
+                : NodeState.Bare(snapshot, number) with
+                {
+                    KeptSettings = [.. Settings.Keys],
+                };
         AppVersionInfo[] versions =
         [
             .. Running.Keys.Select(version =>

@@ -10,6 +10,21 @@ public sealed class KeptDataTests : IDisposable
     public void Dispose() => _host.Delete(recursive: true);
 
     [Theory]
+    [InlineData("ccea9d24", "store", "REGION TOKEN")]
+    [InlineData("ccea9d24", "stor", "")]
+    [InlineData("none", "store", "")]
+    public void SettingNamesScript_OfAStoredFile_PrintsOnlyNames(string release, string application, string names)
+    {
+        string script = KeptData.SettingNamesScript(Checkout.PathOf($"tests/StoredFiles/{release}"), application);
+
+        using Process shell = Process.Start(
+            new ProcessStartInfo("sh", ["-ec", script]) { RedirectStandardOutput = true, RedirectStandardError = true }
+        )!;
+
+        Assert.Equal(names, shell.StandardOutput.ReadToEnd().Replace('\n', ' ').Trim());
+    }
+
+    [Theory]
     [InlineData("1.0", "")]
     [InlineData("2.0", "2.0")]
     [InlineData(null, "2.0 3.0")]
