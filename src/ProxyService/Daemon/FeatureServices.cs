@@ -209,6 +209,10 @@ internal static class FeatureServices
             .AddSingleton<CopyStep>()
             .AddSingleton<SyncStep>()
             .AddSingleton<SpreadCheck>()
+            .AddSingleton<FirewallCheck>()
+            .AddSingleton<FindDroppedClients>(provider =>
+                (release, token) => provider.GetRequiredService<FirewallWarnings>().FindDroppedClientsAsync(release, token)
+            )
             .AddSingleton<GuestSteps>()
             .AddSingleton<RegisterStep>()
             .AddSingleton<MigrateStep>()

@@ -1,5 +1,7 @@
+using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Firewalls;
 using VersionManager.Contracts.Releases;
 using VersionManager.DataPath.Rules;
@@ -32,11 +34,21 @@ internal sealed class FirewallWarnings(
     public IEnumerable<string> All => guests.All.Concat(guests.Poolers).SelectMany(Of).Distinct();
 
     /// <summary>The rules that the firewall lacks for guests and other nodes.</summary>
-    public IEnumerable<string> Obstacles =>
-        _firewalls.FindObstacles(
-            network.Ip6 is { } ip6 ? [network.Address, ip6.Address] : [network.Address],
-            ports.All.Where(port => screening.IsExempt(port.Application)).Select(port => port.Managed)
-        );
+    public IEnumerable<string> Obstacles => _firewalls.FindObstacles(Addresses, Bypassing);
+
+    private IPAddress[] Addresses => network.Ip6 is { } ip6 ? [network.Address, ip6.Address] : [network.Address];
+
+    private IEnumerable<ManagedPort> Bypassing =>
+        ports.All.Where(port => screening.IsExempt(port.Application)).Select(port => port.Managed);
+
+    /// <inheritdoc cref="Upgrades.FindDroppedClients"/>
+    public async Task<Finding[]> FindDroppedClientsAsync(ReleaseManifest release, CancellationToken cancellation)
+    {
+        if (release.Ports.Count == 0 || paths.HostCanAccept(release, release.Isolation))
+            return [];
+        await TryRefreshAsync(cancellation);
+        return [.. _firewalls.FindDroppedClients(Addresses, Bypassing, [.. release.Ports.Select(ManagedPort.Parse)])];
+    }
 
     /// <exception cref="ToolException">nft failed.</exception>
     public async Task<OtherFirewalls> RefreshAsync(CancellationToken cancellation)

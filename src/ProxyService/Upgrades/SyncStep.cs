@@ -21,6 +21,7 @@ internal sealed class SyncStep(
     PortRegistry ports,
     VersionTable versions,
     SpreadCheck spread,
+    FirewallCheck firewall,
     RequireNoHostMember requireNoHostMember
 )
 {
@@ -60,6 +61,7 @@ internal sealed class SyncStep(
         // The gateway could open such a port, but the kernel would send its clients to the other application.
         if (!release.HasServed && release.Manifest.Gateway is { } gateway)
             ports.CheckOwners(context.Key.Application, gateway.Ports.Select(ManagedPort.Parse));
+        await firewall.RequireAsync(context, release, cancellation);
         return string.Create(CultureInfo.InvariantCulture, $"{release.Manifest.Files.Count} files verified");
     }
 }

@@ -19,6 +19,7 @@ internal static class UpgradeFailures
                 or ProblemCode.ReleaseUntrusted
                 or ProblemCode.ReleaseNotFound
                 or ProblemCode.MigrationFailed
+                or ProblemCode.PortNotAllowed
                 or ProblemCode.IsolationUnsupported;
 
     /// <summary>Whether a change of the node's allowed signers can fix it.</summary>

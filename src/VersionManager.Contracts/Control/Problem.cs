@@ -65,7 +65,7 @@ public enum ProblemCode
     /// <summary>Another application owns the port, or a program of the host itself.</summary>
     PortTaken,
 
-    /// <summary>A guest asks for a port that neither its release nor an operator gave it.</summary>
+    /// <summary>A guest asks for a port that it was not given, or the host's firewall drops a port's clients.</summary>
     PortNotAllowed,
 
     /// <summary>No such managed port.</summary>

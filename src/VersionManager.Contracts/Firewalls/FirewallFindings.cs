@@ -19,6 +19,13 @@ public static class FirewallFindings
         "Open it at the forward hook too."
     );
 
+    /// <summary>The forward hook drops by default, as with ufw and Docker.</summary>
+    public static readonly Rule FirewallDropsClients = Rule.Warning(
+        Harm.WrongResult,
+        "Other hosts could not reach {ports}, even if the input rules admit them.",
+        "{commands}"
+    );
+
     /// <summary>Also accepts <see cref="FirewallBypass"/>, if <paramref name="isAccepted"/> is set.</summary>
     public static Consent WithFirewallBypass(this Consent consent, bool isAccepted) =>
         isAccepted ? consent.With([FirewallBypass.Id]) : consent;

@@ -38,6 +38,17 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
             + $"Let them pass: {commands}";
     }
 
+    /// <summary>Whether the forward hook drops a port's clients, and no rule there names the links to guests.</summary>
+    public bool DropsClientsOf(ManagedPort port) =>
+        table.Chains().Any(chain => chain is { Hook: "forward", DropsByDefault: true })
+        && !NamesLinks(table.ListingFor("forward"), "oifname")
+        && table.Find(port, "forward").Any(rule => !rule.IsGeneral);
+
+    private static bool NamesLinks(string listing, string side) =>
+        listing
+            .Split('\n')
+            .Any(line => line.Contains(side, StringComparison.Ordinal) && line.Contains(Links, StringComparison.Ordinal));
+
     private string[]? OfFrontEnd()
     {
         if (table.Name == "inet firewalld")
@@ -100,10 +111,7 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
             rules.AddRange(ToOverlay(chain.Name));
         return rules;
 
-        bool Lacks(string side) =>
-            !decisive
-                .Split('\n')
-                .Any(line => line.Contains(side, StringComparison.Ordinal) && line.Contains(Links, StringComparison.Ordinal));
+        bool Lacks(string side) => !NamesLinks(decisive, side);
     }
 
     private string[] ToGuests(string chain)

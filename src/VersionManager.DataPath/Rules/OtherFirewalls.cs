@@ -50,11 +50,15 @@ internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
     /// <summary>Which rules they lack for guests and other nodes, a sentence for each table.</summary>
     /// <param name="node">The node's IPv4 address, and then its IPv6 address if guests have one.</param>
     /// <param name="bypassing">The managed ports whose clients bypass the input rules.</param>
-    public IEnumerable<string> FindObstacles(IPAddress[] node, IEnumerable<ManagedPort> bypassing)
-    {
-        bool admitsClients = bypassing.All(port => !ClosesInput && Of(port).Input.All(rule => rule.IsGeneral));
-        return tables.Select(table => new FirewallAdvice(table, node, admitsClients).Describe()).OfType<string>();
-    }
+    public IEnumerable<string> FindObstacles(IPAddress[] node, IEnumerable<ManagedPort> bypassing) =>
+        Advise(tables, node, bypassing).Select(advice => advice.Describe()).OfType<string>();
+
+    /// <summary>The same, for the tables that would keep a new application's IPv4 clients from its ports.</summary>
+    public IEnumerable<Finding> FindDroppedClients(IPAddress[] node, IEnumerable<ManagedPort> bypassing, ManagedPort[] ports) =>
+        from advice in Advise(tables.Where(table => !table.IsOfIp6), node, bypassing)
+        let dropped = ports.Where(advice.DropsClientsOf).Select(port => $"{port}").ToArray()
+        where dropped is not []
+        select FirewallFindings.FirewallDropsClients.Of(dropped, advice.Describe());
 
     public PortRules Of(ManagedPort port) =>
         _ports.GetOrAdd(
@@ -79,6 +83,16 @@ internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
                     hasIp6: true
                 )
         );
+
+    private IEnumerable<FirewallAdvice> Advise(
+        IEnumerable<FirewallTable> some,
+        IPAddress[] node,
+        IEnumerable<ManagedPort> bypassing
+    )
+    {
+        bool admitsClients = bypassing.All(port => !ClosesInput && Of(port).Input.All(rule => rule.IsGeneral));
+        return some.Select(table => new FirewallAdvice(table, node, admitsClients));
+    }
 
     private static IReadOnlyList<string> TablesOf(string chains, bool hasIp6)
     {

@@ -46,8 +46,8 @@ public sealed class FirewallWarningTests : IDisposable
         await _guest.StandardOutput.ReadLineAsync(NodeHarness.Cancellation);
         await using NodeHarness node = await NodeHarness.StartAsync();
         node.Guests.Pid = _guest.Id;
-        node.DataPath.Firewalls = new([new("inet own", Chain("input", input) + Chain("forward", forward))]);
         await node.RunBothAsync(release => release with { Ports = ["tcp/7000", "tcp/7001"] });
+        node.DataPath.Firewalls = new([new("inet own", Chain("input", input) + Chain("forward", forward))]);
 
         (_, byte[] body) = await node.SendAsync("POST", "/v1/traffic/db/plan", To(Two));
 
