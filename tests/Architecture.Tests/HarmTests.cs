@@ -49,7 +49,8 @@ public sealed partial class HarmTests
     {
         IEnumerable<string> made =
             from call in Source.Files("src/").All<InvocationExpressionSyntax>()
-            where call.Expression is MemberAccessExpressionSyntax { Expression: not InvocationExpressionSyntax and var type }
+            where
+                call.Expression is MemberAccessExpressionSyntax { Expression: not InvocationExpressionSyntax and var type }
                 && type.Name() == nameof(Rule)
             select call.Parent?.Parent.Name();
 

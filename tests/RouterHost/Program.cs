@@ -155,7 +155,7 @@ internal static class Program
         using StreamReader reader = new(stream);
         host.Say("peersays " + await reader.ReadLineAsync());
         if (stream.IsUncertified)
-            host.Say("uncertified");
+            host.Say("peer uncertified");
     }
 
     private static RouterOptions With(RouterOptions options, string[] pair) =>

@@ -129,10 +129,10 @@ public sealed class StrangerTests(OffloadedNetwork network)
             await node.Router.DoAsync("start " + node.Table("2.0", "2.0"));
         }
 
-        Assert.Contains("uncertified", await keyed.Router.DoAsync($"connect {keyless.Address} greet"));
+        Assert.Contains("peer uncertified", await keyed.Router.DoAsync($"connect {keyless.Address} greet"));
         await keyless.Router.DoAsync($"connect {keyed.Address} greet");
         await keyed.Router.HeardAsync($"uncertified {keyless.Address}");
-        Assert.DoesNotContain("uncertified", await network.A.Router.DoAsync($"connect {network.B.Address} greet"));
+        Assert.DoesNotContain("peer uncertified", await network.A.Router.DoAsync($"connect {network.B.Address} greet"));
         Assert.False(network.B.Router.Has($"uncertified {network.A.Address}"));
     }
 
