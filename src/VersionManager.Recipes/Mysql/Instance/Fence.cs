@@ -33,6 +33,7 @@ internal static class Fence
         var role = Role.Load(state);
         Channel.ToOtherVersion(server).ApplyReceived();
         Channel.ToOtherVersion(server).Remove();
+        role.RestoreApplierMode(server, state);
         ReopenFiles(server);
         role.Apply(server, Role.Switches[..^1]);
         // Those sessions would stay read-only. This would also kill events, so the scheduler comes afterwards.

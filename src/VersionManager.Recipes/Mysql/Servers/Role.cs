@@ -23,6 +23,9 @@ internal sealed class Role(Dictionary<string, string> values)
         "event_scheduler",
     ];
 
+    // MariaDB tolerates missing rows until its MEMORY tables are filled.
+    private const string ApplierMode = "slave_exec_mode";
+
     public IReadOnlyDictionary<string, string> Values => values;
 
     public bool IsReplica => values["primary"] != "";
@@ -43,6 +46,13 @@ internal sealed class Role(Dictionary<string, string> values)
             Set(server, name, values[name]);
     }
 
+    /// <summary>For a version that is activated before its MEMORY tables are filled. An option of its release wins.</summary>
+    public void RestoreApplierMode(Session server, StateFolder state)
+    {
+        if (values.GetValueOrDefault(ApplierMode) is "STRICT" and var mode && server.Global(ApplierMode) != mode)
+            server.Execute($"SET GLOBAL {ApplierMode} = ?", StateFolder.Load(state.Stated).GetValueOrDefault(ApplierMode, mode));
+    }
+
     // A plugin that is missing is off.
     private static void Set(Session server, string name, string value)
     {
@@ -52,6 +62,9 @@ internal sealed class Role(Dictionary<string, string> values)
             server.TryExecute(MySqlErrorCode.UnknownSystemVariable, $"SET GLOBAL {name} = OFF");
     }
 
-    private static Dictionary<string, string> Read(Session server) =>
-        server.Pairs($"SHOW GLOBAL VARIABLES WHERE variable_name IN ('{string.Join("', '", Switches)}')");
+    private static Dictionary<string, string> Read(Session server)
+    {
+        string[] names = server.Dialect == Dialect.MariaDb ? [.. Switches, ApplierMode] : Switches;
+        return server.Pairs($"SHOW GLOBAL VARIABLES WHERE variable_name IN ('{string.Join("', '", names)}')");
+    }
 }
