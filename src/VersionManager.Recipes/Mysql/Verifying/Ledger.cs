@@ -33,6 +33,12 @@ internal sealed class Ledger
     /// <summary>The source's seal in that pause.</summary>
     public Seal? ReverseSeal { get; set; }
 
+    /// <summary>The source's, in the last pause.</summary>
+    public ViewCalls? SourceCalls { get; set; }
+
+    /// <summary>The target's, in the pause in which it lost its clients.</summary>
+    public ViewCalls? TargetCalls { get; set; }
+
     public bool IsCatalogCompared { get; set; }
 
     /// <summary>Since when each comparison of the catalogs has put its differences down to a schema change.</summary>
@@ -79,8 +85,16 @@ internal sealed class Ledger
     {
         if ((From, To) == (from, to))
             return this;
+        (TargetCalls, SourceCalls) = ((From, To) == (to, from) ? SourceCalls : null, null);
         if ((From, To) != (to, from) || ReversePosition is null)
-            return new() { From = from, To = to };
+        {
+            return new()
+            {
+                From = from,
+                To = to,
+                TargetCalls = TargetCalls,
+            };
+        }
         (From, To, Position, Seal) = (from, to, ReversePosition, ReverseSeal);
         (ReversePosition, ReverseSeal) = (null, null);
         foreach (TableState table in Tables.Values)
@@ -102,6 +116,13 @@ internal sealed class Ledger
         if (seal != Seal)
             InvalidateAll();
         Seal = seal;
+    }
+
+    /// <summary>A function that had all privileges may have changed what no comparison reads, such as files.</summary>
+    public void CheckViewCalls(ViewCalls? ofTarget)
+    {
+        if (ofTarget?.HaveOccurredSince(TargetCalls) == true)
+            Differences = [.. Differences.Union([ViewCalls.Difference])];
     }
 
     /// <summary>Takes the source's present tables.</summary>

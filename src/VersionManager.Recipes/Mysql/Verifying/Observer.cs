@@ -28,7 +28,7 @@ internal sealed class Observer(Session server, StateFolder state)
     public const string BlindSpots = """
         SELECT name FROM performance_schema.setup_consumers WHERE name LIKE '%instrumentation' AND enabled = 'NO'
         UNION ALL SELECT name FROM performance_schema.setup_instruments
-        WHERE name RLIKE '^statement/(sql|abstract)/' AND enabled = 'NO'
+        WHERE name RLIKE '^statement/(sql|sp|abstract)/' AND enabled = 'NO'
         """;
 
     // The final copy's own statements must not make the pause compare the catalogs, so they are subtracted.
@@ -43,6 +43,8 @@ internal sealed class Observer(Session server, StateFolder state)
     public Version Version => server.Version;
 
     public Seal Seal() => new(File.GetLastWriteTimeUtc(state.Started).Ticks, server.Value(ClientWrites));
+
+    public ViewCalls? CountViewCalls() => ViewCalls.Observe(server, state);
 
     public CatalogCounters Counters()
     {

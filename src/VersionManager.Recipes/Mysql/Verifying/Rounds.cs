@@ -38,6 +38,7 @@ internal sealed class Rounds(ServerPair servers, Ledger ledger, Channel channel,
             return null;
         ReadStatements(end, isLimited: timeout != TimeSpan.MaxValue);
         ReadCounters();
+        ledger.CheckViewCalls(Target.CountViewCalls());
         if (!ledger.IsCatalogCompared)
             CompareCatalog(end);
         var snapshots = new Snapshots(servers, withRows => ReadSince(end, withRows));

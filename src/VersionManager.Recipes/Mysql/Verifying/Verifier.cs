@@ -63,6 +63,7 @@ internal sealed class Verifier : IDisposable
         using SafeFileHandle held = Files.Lock(Ledger.Folder(servers));
         var ledger = Ledger.Load(servers);
         ledger.Reseal(new Observer(servers.Target, servers.TargetState).Seal());
+        ledger.CheckViewCalls(ViewCalls.Observe(servers.Target, servers.TargetState));
         restart();
         ledger.Seal = new Observer(servers.Target, servers.TargetState).Seal();
         ledger.Save(servers);
@@ -148,6 +149,7 @@ internal sealed class Verifier : IDisposable
                 () => Ledger.ReverseSeal = _rounds.Source.Seal()
             );
         }
+        Ledger.SourceCalls = _rounds.Source.CountViewCalls();
         Ledger.Save(_servers);
         return Evidence with
         {
