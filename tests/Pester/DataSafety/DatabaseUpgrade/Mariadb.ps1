@@ -59,9 +59,11 @@ It "serves from Debian 13's server, and stays managed until the host is upgraded
 
 It 'goes back to the package, with the writes made on 11.8' {
     Skip-Offline
-    $null = Assert-Upgrade 10.11
+    $run = Assert-Upgrade 10.11
 
     Get-Series | Should -Be 10.11
-    Invoke-Host $machine 'cat /etc/mysql/mariadb.conf.d/zz-* 2>/dev/null || :' | Should -BeNullOrEmpty
+    # A full copy keeps the replaced data, which an option file then hides. The command's output has the reason for that copy.
+    Invoke-Host $machine 'cat /etc/mysql/mariadb.conf.d/zz-* 2>/dev/null || :' |
+        Should -BeNullOrEmpty -Because ($run.Lines + $run.Warnings -join "`n")
     Compare-HostFact $original (Get-HostFact $machine) | Should -BeNullOrEmpty
 }
