@@ -62,8 +62,7 @@ public sealed class ComparisonStory : ClusterStory
         await AbortForDamageAsync("2.0");
         await AbortForDifferentRevisionsAsync();
 
-        await Members[0].PutLeasedAsync(LeaseSeconds);
-        Cutover forward = await Application.PauseAsync("2.0");
+        Cutover forward = await PauseWithLeaseAsync();
         await OutlastLeaseAsync();
         await forward.RunAsync("final");
         this["comparison of 2.0"] = await DescribeComparisonAsync(forward);
@@ -107,6 +106,16 @@ public sealed class ComparisonStory : ClusterStory
         });
     }
 
+    // The recipe renews leases only from its pause hook. Until then their owners do, however long the check takes.
+    private async Task<Cutover> PauseWithLeaseAsync()
+    {
+        Cutover cutover = Application.BeginCutover("2.0");
+        await using (await Members[0].PutLeasedAsync(LeaseSeconds))
+            await cutover.RunAsync("check", "precopy", "pause");
+        await cutover.RunAsync("deactivate");
+        return cutover;
+    }
+
     private async Task AbortForDivergedMembersAsync()
     {
         await Members[0].PutAsync("diverged", "shared-value");
@@ -131,8 +140,7 @@ public sealed class ComparisonStory : ClusterStory
     private async Task AbortForDifferentRevisionsAsync()
     {
         Guest[] copies = Application.GuestsOf("2.0");
-        await Members[0].PutLeasedAsync(LeaseSeconds);
-        Cutover cutover = await Application.PauseAsync("2.0");
+        Cutover cutover = await PauseWithLeaseAsync();
         Task expiry = OutlastLeaseAsync();
         await cutover.RunInAsync("migrate", "final", copies[..2]);
         await Members[2].EtcdctlAsync("alarm", "disarm");

@@ -14,7 +14,7 @@ public sealed class EtcdShadowTests : IAsyncLifetime
         Cutover cutover = _application.BeginCutover("2.0");
         await cutover.RunAsync("check", "precopy");
 
-        await cutover.Source.PutLeasedAsync(seconds: 4);
+        await (await cutover.Source.PutLeasedAsync(seconds: 6)).DisposeAsync();
 
         await cutover.Source.WaitForExpiryAsync();
     }

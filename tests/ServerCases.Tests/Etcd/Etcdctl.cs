@@ -28,11 +28,13 @@ public static class Etcdctl
     public static async Task<string> GetAsync(this Guest guest, string key, params string[] flags) =>
         string.Concat(await guest.EtcdctlAsync(["get", key, "--print-value-only", .. flags]));
 
-    /// <summary>Writes the key "leased" with a new lease that nobody renews.</summary>
-    public static async Task PutLeasedAsync(this Guest guest, int seconds)
+    /// <summary>Writes the key "leased" with a new lease, which is renewed until the result is disposed.</summary>
+    public static async Task<RunningCommand> PutLeasedAsync(this Guest guest, int seconds)
     {
         string lease = (await guest.EtcdctlAsync("lease", "grant", $"{seconds}"))[0].Split(' ')[1];
+        RunningCommand owner = guest.Start([$"{Debian}/etcdctl", "--dial-timeout=60s", "lease", "keep-alive", lease]);
         await guest.EtcdctlAsync("put", "leased", "alive", $"--lease={lease}");
+        return owner;
     }
 
     public static Task WaitForExpiryAsync(this Guest guest) =>
