@@ -14,7 +14,7 @@ internal static class FolderComparison
         foreach (ReleaseFile file in manifest.Files)
         {
             cancellation.ThrowIfCancellationRequested();
-            if (Compare(file, Entry(file.Path)) is { } finding)
+            if (Compare(manifest, file, Entry(file.Path)) is { } finding)
                 yield return finding;
         }
         foreach (ReleaseLink link in manifest.Links.Where(link => Entry(link.Path).LinkTarget != link.Target))
@@ -32,7 +32,7 @@ internal static class FolderComparison
         LocalEntry Entry(string path) => new(path, new FileInfo(Path.Combine(release.Path, path)));
     }
 
-    private static Finding? Compare(ReleaseFile file, LocalEntry entry)
+    private static Finding? Compare(ReleaseManifest manifest, ReleaseFile file, LocalEntry entry)
     {
         if (!entry.IsRegularFile())
             return Finding.Error(
@@ -42,6 +42,7 @@ internal static class FolderComparison
         if (content.Length != file.Size || ContentDigest.Hex(content) != file.Sha256)
             return Finding.Error($"'{file.Path}' has changed since the release was made. {Remedy}");
         string mode = LocalFileMode.Of(entry.Info.FullName);
-        return mode == file.Mode ? null : Finding.Warning($"'{file.Path}' has mode {mode}. Nodes will use {file.Mode}.");
+        bool isEqual = mode == file.Mode || LocalFileMode.In(manifest, file with { Mode = mode }).Mode == file.Mode;
+        return isEqual ? null : Finding.Warning($"'{file.Path}' has mode {mode}. Nodes will use {file.Mode}.");
     }
 }

@@ -39,7 +39,8 @@ internal static class FolderScan
             else
                 throw SpecialFile(entry);
         }
-        return manifest with { Files = files, Links = links, EmptyFolders = folders };
+        ReleaseManifest listed = manifest with { Files = files, Links = links, EmptyFolders = folders };
+        return listed with { Files = [.. files.Select(file => LocalFileMode.In(listed, file))] };
     }
 
     /// <summary>The error for an entry that is no file, folder or link.</summary>

@@ -17,6 +17,18 @@ internal static class LocalFileMode
         return IsProgram(path) ? "0755" : "0644";
     }
 
+    /// <summary>Makes the configuration of a recipe's server readable: root owns a release's files, and Debian's redis.conf has
+    /// mode 0640. On a node, only root and the application's guests reach them.</summary>
+    public static ReleaseFile In(ReleaseManifest release, ReleaseFile file) =>
+        Path.GetExtension(file.Path) is ".conf" or ".cnf" or ".acl"
+        && release.User != "root"
+        && release.Files.Any(each => each.Path == "recipe/.vm-recipe")
+            ? file with
+            {
+                Mode = FileModes.Text(FileModes.Of(file) | UnixFileMode.GroupRead | UnixFileMode.OtherRead),
+            }
+            : file;
+
     private static bool IsProgram(string path)
     {
         using FileStream file = File.OpenRead(path);

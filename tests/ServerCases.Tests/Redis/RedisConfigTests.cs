@@ -66,6 +66,10 @@ public sealed class RedisConfigTests : IAsyncDisposable
     }
 
     [Fact]
+    public Task Start_ConfigurationThatItsUserCannotRead_NamesThePermission() =>
+        AssertRefusedAsync(ReleaseOf(Debian, "include /etc/redis/redis.conf"), "may not read /etc/redis/redis.conf");
+
+    [Fact]
     public Task Start_ConfigurationInUtf16_IsRefused() =>
         AssertRefusedAsync(ReleaseOf(Debian, string.Join('\0', "maxmemory 1gb".ToCharArray())), "UTF-16");
 

@@ -46,6 +46,22 @@ public sealed class RecipeProgramTests : IDisposable
         Assert.Empty(RecipeProgram.In(Build("shell").Manifest));
     }
 
+    [Theory]
+    [InlineData("nobody", "redis.conf", "0644")]
+    [InlineData("nobody", "server.key", "0640")]
+    [InlineData("root", "redis.conf", "0640")]
+    public void Build_FileThatOnlyItsGroupCanRead_IsOpenedIfItConfiguresTheServer(string user, string name, string mode)
+    {
+        Write("recipes/shell/recipe.json", $$"""{ "start": ["recipe/start.sh"], "user": "{{user}}" }""");
+        Write($"release/{name}", "text");
+        File.SetUnixFileMode(Path.Combine(_folder, "release", name), (UnixFileMode)0b110_100_000);
+
+        ReleaseFolder release = Build("shell");
+
+        Assert.Equal(mode, release.Manifest.Files.Single(file => file.Path == name).Mode);
+        Assert.Empty(FolderComparison.Find(release, [], TestContext.Current.CancellationToken));
+    }
+
     [Fact]
     public void ReadProgram_ReadsAgainOnlyAfterAChange()
     {

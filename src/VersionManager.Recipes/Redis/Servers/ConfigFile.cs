@@ -30,7 +30,13 @@ internal sealed partial class ConfigFile(string folder, string data)
 
     public static string ReadText(string path)
     {
-        if (!File.Exists(path) || !Libc.IsReadable(path))
+        // A file in a closed folder looks missing.
+        string nearest = Path.GetFullPath(path);
+        while (!Path.Exists(nearest))
+            nearest = Path.GetDirectoryName(nearest)!;
+        if (!Libc.IsReadable(nearest))
+            throw new HookException($"The release's user may not read {path}. Put a copy with mode 0644 into the release's folder.");
+        if (!File.Exists(path))
             throw new HookException($"Cannot read the configuration file {path}. Put it into the release's folder.");
         string raw = RawText.ReadFile(path);
         // Otherwise a comment in the first line would hide all the others, including the password.
