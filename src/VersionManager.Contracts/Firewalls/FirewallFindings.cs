@@ -26,6 +26,13 @@ public static class FirewallFindings
         "{commands}"
     );
 
+    /// <summary>A relayed client would look like one of the node's own programs, so a recipe's server gets none.</summary>
+    public static readonly Rule Ipv6ClientsRefused = Rule.Warning(
+        Harm.Access,
+        "The server listens on {addresses}, but this node would refuse other hosts' IPv6 clients.",
+        "Run Install-VmNode -IPv6 first, or let the server listen only on IPv4."
+    );
+
     /// <summary>Also accepts <see cref="FirewallBypass"/>, if <paramref name="isAccepted"/> is set.</summary>
     public static Consent WithFirewallBypass(this Consent consent, bool isAccepted) =>
         isAccepted ? consent.With([FirewallBypass.Id]) : consent;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using VersionManager.Contracts;
@@ -129,6 +130,25 @@ public sealed class FirewallWarningTests : IDisposable
 
         Task<HostPlan> CheckAsync(HandoverRequest asked, string user) =>
             node.Get<FirewallBypass>().CheckAsync(asked, new(User: user), [], NodeHarness.Cancellation);
+    }
+
+    [Theory]
+    [InlineData("[::]:3306", "2001:db8::1", true)]
+    [InlineData("[fe80::1]:3306", "fe80::1", true)]
+    [InlineData("[::]:3306", "fe80::1", false)]
+    [InlineData("[::1]:3306", "2001:db8::1", false)]
+    [InlineData("0.0.0.0:3306", "2001:db8::1", false)]
+    [InlineData("[::]:22", "2001:db8::1", false)]
+    public void ForwardedImport_ServerThatHasIp6Clients_NeedsConsent(string listener, string address, bool needsConsent)
+    {
+        IPAddress[] ofHost = [IPAddress.IPv6Loopback, IPAddress.Parse("10.0.0.1"), IPAddress.Parse(address)];
+
+        Assert.Equal(
+            needsConsent ? ["Ipv6ClientsRefused"] : [],
+            FirewallBypass
+                .FindIp6Lockout([ManagedPort.Parse("tcp/3306")], [IPEndPoint.Parse(listener)], ofHost)
+                .Select(one => one.Id)
+        );
     }
 
     [Fact]

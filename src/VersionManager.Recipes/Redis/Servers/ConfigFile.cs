@@ -35,7 +35,9 @@ internal sealed partial class ConfigFile(string folder, string data)
         while (!Path.Exists(nearest))
             nearest = Path.GetDirectoryName(nearest)!;
         if (!Libc.IsReadable(nearest))
-            throw new HookException($"The release's user may not read {path}. Put a copy with mode 0644 into the release's folder.");
+            throw new HookException(
+                $"The release's user may not read {path}. Put a copy with mode 0644 into the release's folder."
+            );
         if (!File.Exists(path))
             throw new HookException($"Cannot read the configuration file {path}. Put it into the release's folder.");
         string raw = RawText.ReadFile(path);
