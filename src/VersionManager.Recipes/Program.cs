@@ -1,6 +1,6 @@
+using VersionManager.Compose;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes;
-using VersionManager.Recipes.Compose;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;

@@ -7,7 +7,7 @@ namespace Architecture.Tests;
 /// <summary>A recipe's handover reaches files, programs and root's rights only through the core in the folder Hosts.</summary>
 public sealed partial class HandoverTests
 {
-    private const string Project = "src/VersionManager.Recipes";
+    private const string Project = "src/VersionManager.Recipes.Core";
 
     [Fact]
     public void Recipes_OutsideTheCore_CannotChangeTheirRights() =>
@@ -20,7 +20,7 @@ public sealed partial class HandoverTests
     [Fact]
     public void Handovers_OfEachRecipe_UseOnlyTheCore()
     {
-        string[] files = [.. Repository.Sources(Project).Where(file => file.Contains("/Handovers/"))];
+        string[] files = [.. Repository.Sources("src").Where(file => file.Contains(".Recipes.") && file.Contains("/Handovers/"))];
 
         Assert.True(files.Length > 40);
         Assert.Empty(files.SelectMany(file => Bypasses(File.ReadAllText(file)).Select(text => $"{file}: {text}")));

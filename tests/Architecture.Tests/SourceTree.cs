@@ -28,8 +28,7 @@ internal sealed class SourceTree
         _folder = Path.Combine(Repository.Root, project);
         string[] definitions = Directory.GetFiles(_folder, "*.csproj");
         XDocument? definition = definitions.Length == 1 ? XDocument.Load(definitions[0]) : null;
-        string assembly =
-            definition?.Descendants("AssemblyName").FirstOrDefault()?.Value ?? Path.GetFileNameWithoutExtension(project);
+        string assembly = definition?.Descendants("AssemblyName").FirstOrDefault()?.Value ?? Path.GetFileName(project);
         IEnumerable<string> files = Repository.Sources(project).Concat(GlobalUsings()).Concat(Linked(definition));
         _compilation = CSharpCompilation.Create(
             assembly,

@@ -1,7 +1,7 @@
 using System.Text;
-using VersionManager.Recipes.Compose.Docker;
-using VersionManager.Recipes.Compose.Driving;
-using VersionManager.Recipes.Compose.Plans;
+using VersionManager.Compose.Docker;
+using VersionManager.Compose.Driving;
+using VersionManager.Compose.Plans;
 using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Fuzzing;

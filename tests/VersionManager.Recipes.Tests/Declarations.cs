@@ -1,4 +1,5 @@
 using System.Reflection;
+using VersionManager.Compose;
 using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Tests;
@@ -11,9 +12,16 @@ internal static class Declarations
         .. AllRecipes.List.Select(recipe => recipe.GetType().Namespace!.Split('.')[^1]),
     ];
 
+    private static readonly Assembly[] Projects =
+    [
+        typeof(Option).Assembly,
+        typeof(ComposeCommand).Assembly,
+        .. AllRecipes.List.Select(recipe => recipe.GetType().Assembly),
+    ];
+
     /// <param name="recipe">One of <see cref="RecipeNames"/>, or Shared.</param>
     public static IEnumerable<T> Declared<T>(string recipe) =>
-        from type in typeof(Option).Assembly.GetTypes().OrderBy(type => type.FullName, StringComparer.Ordinal)
+        from type in Projects.SelectMany(project => project.GetTypes()).OrderBy(type => type.FullName, StringComparer.Ordinal)
         where RecipeNames.Intersect(type.Namespace?.Split('.') ?? []).SingleOrDefault("Shared") == recipe
         from field in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
         where field.FieldType == typeof(T)

@@ -66,9 +66,10 @@ public sealed partial class HarmTests
     [Fact]
     public void Recipes_NameNoCmdlet()
     {
-        string source = Path.GetFullPath("../../src/VersionManager.Recipes", Recorded.Project);
+        string source = Path.GetFullPath("../../src", Recorded.Project);
         IEnumerable<string> named =
-            from file in Directory.EnumerateFiles(source, "*.cs", SearchOption.AllDirectories)
+            from project in Directory.GetDirectories(source, "*.Recipes*").Append($"{source}/VersionManager.Compose")
+            from file in Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories)
             // Imported hosts have this one in a stored line, which must still match.
             where !file.EndsWith("Redis/Handovers/ConfigEdits.cs", StringComparison.Ordinal)
             from line in File.ReadLines(file)

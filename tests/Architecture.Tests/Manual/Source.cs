@@ -11,7 +11,7 @@ internal static class Source
     [
         .. from file in Repository.Sources("src")
         let path = Path.GetRelativePath(Repository.Root, file)
-        where !path.StartsWith("src/VersionManager.Recipes/", StringComparison.Ordinal)
+        where path.Split('/')[1].Split('.') is not [_, "Recipes" or "Compose", ..]
         // If two projects have a type of the same name, the contract is meant.
         orderby path.StartsWith("src/VersionManager.Contracts/", StringComparison.Ordinal) descending
         select CSharpSyntaxTree.ParseText(File.ReadAllText(file), path: path).GetRoot(),

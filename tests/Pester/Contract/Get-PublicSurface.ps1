@@ -91,8 +91,9 @@ function Get-RecipeFact([IO.DirectoryInfo] $Recipe) {
     foreach ($field in 'start', 'user', 'ports', 'state') {
         $defaults.$field | ForEach-Object { "recipe $($Recipe.Name) $field $_" }
     }
-    $program = Get-ChildItem "$Root/src/VersionManager.Recipes" -Directory | Where-Object Name -EQ $Recipe.Name
-    $code = (Get-ChildItem (@($Recipe) + @($program)) -Recurse -File | Get-Content -Raw) -join "`n"
+    $program = Get-ChildItem "$Root/src" -Directory | Where-Object Name -EQ "VersionManager.Recipes.$($Recipe.Name)"
+    $files = @(Get-ChildItem $Recipe -Recurse -File) + @(Get-ChildItem $program -Recurse -Filter *.cs)
+    $code = ($files | Get-Content -Raw) -join "`n"
     $cells = @(Get-Content "$Root/docs/recipes/$($Recipe.Name).md") -match '^\| `' -replace '^\|([^|]*).*', '$1'
     [regex]::Matches("$cells", '(?<=`)(PGDATA|[A-Z]+_[A-Z_]+)(?=`)').Value | Where-Object { $code -cmatch "\b$_\b" } |
         ForEach-Object { "recipe $($Recipe.Name) option $_" }

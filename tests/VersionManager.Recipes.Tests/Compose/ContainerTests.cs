@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using VersionManager.Recipes.Compose.Docker;
+using VersionManager.Compose.Docker;
 
 namespace VersionManager.Recipes.Tests.Compose;
 

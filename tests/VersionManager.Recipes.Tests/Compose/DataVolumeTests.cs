@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using VersionManager.Recipes.Compose.Agents;
-using VersionManager.Recipes.Compose.Plans;
+using VersionManager.Compose.Agents;
+using VersionManager.Compose.Plans;
 using static VersionManager.Recipes.Tests.Compose.ServiceTests;
 
 namespace VersionManager.Recipes.Tests.Compose;

@@ -1,5 +1,5 @@
 using System.Net;
-using VersionManager.Recipes.Compose.Docker;
+using VersionManager.Compose.Docker;
 
 namespace VersionManager.Recipes.Tests.Compose;
 

@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Compose.Plans;
+using VersionManager.Compose.Plans;
 
 namespace VersionManager.Recipes.Tests.Compose;
 
@@ -12,7 +12,7 @@ internal static class Samples
 
     /// <summary>A project as Compose prints it, with more members of the service db.</summary>
     public static Service Service(string target = "/var/lib/postgresql/data", string more = "", string otherMounts = "") =>
-        Recipes.Compose.Plans.Service.Choose(
+        VersionManager.Compose.Plans.Service.Choose(
             $$"""
             { "name": "shop", "volumes": { "data": { "name": "shop_data" } }, "services": { "web": { "image": "nginx" },
               "db": { {{more}} "volumes": [ {{otherMounts}} { "type": "volume", "source": "data", "target": "{{target}}" } ] } } }

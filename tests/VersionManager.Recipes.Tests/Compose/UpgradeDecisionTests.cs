@@ -1,6 +1,6 @@
 using System.Text.Json;
-using VersionManager.Recipes.Compose.Driving;
-using VersionManager.Recipes.Compose.Plans;
+using VersionManager.Compose.Driving;
+using VersionManager.Compose.Plans;
 using static VersionManager.Recipes.Tests.Compose.Samples;
 using static VersionManager.Recipes.Tests.Compose.ServiceTests;
 

@@ -1,7 +1,7 @@
+using VersionManager.Compose.Agents;
+using VersionManager.Compose.Driving;
+using VersionManager.Compose.Plans;
 using VersionManager.Contracts.Findings;
-using VersionManager.Recipes.Compose.Agents;
-using VersionManager.Recipes.Compose.Driving;
-using VersionManager.Recipes.Compose.Plans;
 
 namespace VersionManager.Recipes.Tests;
 

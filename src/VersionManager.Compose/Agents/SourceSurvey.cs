@@ -1,0 +1,143 @@
+using VersionManager.Compose.Plans;
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Cutovers;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Checking;
+using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.Dumps;
+using VersionManager.Recipes.Postgresql.Handovers;
+using VersionManager.Recipes.Postgresql.Instance;
+using VersionManager.Recipes.Postgresql.Servers;
+
+namespace VersionManager.Compose.Agents;
+
+/// <summary>Checks the running server before anything changes. It shares that container's processes.</summary>
+internal sealed class SourceSurvey(Hook hook, Journal journal)
+{
+    public static readonly Rule ArchiveNeedsBaseBackup = Rule.Warning(
+        Harm.None,
+        "The WAL archive cannot restore across the switch.",
+        "Take a new base backup afterwards."
+    );
+
+    private const string Scratch = "/tmp/survey";
+
+    private readonly string _data = VolumeLayout.InContainer.Served(journal.Source);
+
+    public ServerProfile Run()
+    {
+        (Server source, Options options) = Connect();
+        ServerProfile profile = Describe(source, options);
+        if (journal.IsForward)
+            TryTarget(options, source, journal with { Profile = profile });
+        else
+            CheckDowngrade(options, source);
+        return profile;
+    }
+
+    public (Server Source, Options Options) Connect()
+    {
+        string[] running = Files.ReadOrEmpty(Path.Join(_data, "postmaster.pid")).Split('\n');
+        if (running is not [string process, _, _, string port, [_, ..] folder, ..])
+            throw new HookException("The server has no Unix socket. Set unix_socket_directories.");
+        var options = new Options(hook.With("POSTGRES_PORT", port).With("VM_STATE", Scratch).With("VM_PHASE", "check"));
+        options.Validate();
+        // /var/run can be an absolute link, which would lead into this container.
+        string[] sockets = [$"/proc/{process}/root{folder.Replace("/var/run/", "/run/")}", $"/proc/{process}/root{folder}"];
+        string socket = sockets.FirstOrDefault(path => File.Exists($"{path}/.s.PGSQL.{port}")) ?? folder;
+        return (Server.Connect(options, journal.Source.Label, socket, "", options.Password), options);
+    }
+
+    private ServerProfile Describe(Server source, Options options)
+    {
+        using Session session = source.Open();
+        if (FindObstacle(source, session) is string obstacle)
+            throw new HookException(obstacle);
+        Dictionary<string, string> settings = session
+            .Query(
+                "SELECT name, setting FROM pg_settings WHERE name ~ '^(max_|unix_socket_dir|archive_mode)'",
+                row => (row.GetString(0), row.GetString(1))
+            )
+            .ToDictionary();
+        int databases = source.Databases().Count;
+        long bytes = session.Value<long>("SELECT sum(pg_database_size(oid))::bigint FROM pg_database");
+        hook.Print($"plan: copy Copies {CopyMeter.Size(bytes)} into the same volume with a dump and restore, and verifies it.");
+        // The restore also writes up to max_wal_size of WAL.
+        long wal = session.Value<long>("SELECT pg_size_bytes(current_setting('max_wal_size'))");
+        ServerDecision.Space(bytes + Math.Min(bytes, wal), Files.FreeBytes(_data)).Require();
+        hook.Report(ArchiveNeedsBaseBackup.When(settings["archive_mode"] != "off"));
+        string lines = ServerConfiguration.Settings(settings, databases);
+        // After a power cut, nothing drops the copy's slots until the next run. The limit would apply to the operator's too.
+        if (settings.GetValueOrDefault("max_slot_wal_keep_size") == "-1" && journal.Older.Facts.Major >= 13 && !HasSlots(session))
+            lines += $"max_slot_wal_keep_size = {Math.Max(options.RollbackWalBytes, bytes) >> 20}MB\n";
+        string initdb = source.Psql().Set("target_major", journal.Target.Facts.Major).Scripts("export-initdb").Run();
+        return new(options.Port, source.Password != "", RawText.Decode(initdb).TrimEnd('\n').Split('\n'), lines);
+    }
+
+    private static bool HasSlots(Session session) => session.Value<bool>("SELECT EXISTS (SELECT FROM pg_replication_slots)");
+
+    private string? FindObstacle(Server source, Session session)
+    {
+        const string Standbys = """
+            SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary)
+                OR EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'walsender' AND datid IS NULL)
+            """;
+        const string Overridden = """
+            SELECT concat(min(name)) FROM pg_file_settings WHERE sourcefile ~ '/postgresql[.]auto[.]conf$'
+                AND (name = 'unix_socket_directories' OR (name = 'wal_level' AND setting <> 'logical'))
+            """;
+        if (source.IsStandby || session.Value<bool>(Standbys))
+            return "The server is a standby, has one, or is being backed up. vmcompose upgrades a single server.";
+        if (session.Value<string>(Overridden) is [_, ..] setting)
+            return $"The copy needs another {setting}. Run ALTER SYSTEM RESET {setting}, and put the value in postgresql.conf.";
+        if (session.Value<string>("SHOW config_file") != $"{journal.Source.Data}/postgresql.conf")
+            return "The server's postgresql.conf is outside its data directory, where vmcompose cannot add settings.";
+        if (session.Value<bool>("SELECT EXISTS (SELECT FROM pg_tablespace WHERE spcname !~ '^pg_')"))
+            return "The server has tablespaces, which vmcompose cannot move.";
+        return new FileInfo($"{_data}/pg_wal").LinkTarget is null ? null : "pg_wal is a link, which vmcompose cannot move.";
+    }
+
+    // This container lacks the older server's programs, so the other checks wait for the copy.
+    private void CheckDowngrade(Options options, Server source)
+    {
+        int major = journal.Target.Facts.Major;
+        var facts = new CopyFacts(source.Major * 10000, major * 10000, IsForward: false, [])
+        {
+            PauseCopyBytes = (long)options.PauseCopyMegabytes << 20,
+            Consent = hook.Consent,
+            Code = [.. source.Databases().SelectMany(database => RoleCode.Observe(source, database))],
+        };
+        using Session session = source.Open();
+        hook.Report([
+            .. new RoleCodeDecision(facts, CopyMethod.Logical).Findings(),
+            .. RoleReplication.Widened(source.Major, major, RoleReplication.ReadCreators(session).Values, []),
+        ]);
+    }
+
+    // An empty server of the new image gets the configuration, and a trial restore of the definitions.
+    private void TryTarget(Options options, Server source, Journal planned)
+    {
+        string data = $"{Directory.CreateDirectory(Scratch).FullName}/data";
+        TargetSetup.Initialize(options.Hook, planned, data);
+        RawText.WriteFile($"{Scratch}/pg_hba.conf", "local all all trust\n");
+        // The service's certificates and folders may be at paths that only its own container has.
+        Tool postgres = options
+            .Client("postgres", ["-D", data, .. journal.Target.Arguments, "-p", $"{options.Port}", "-k", Scratch])
+            .With("--listen_addresses=", $"--hba_file={Scratch}/pg_hba.conf", "--ssl=off", "--logging_collector=off")
+            .With("--archive_mode=off", "--fsync=off", "--shared_buffers=16MB", "--huge_pages=off", "--external_pid_file=");
+        using RunningTool server = postgres.Start();
+        try
+        {
+            Waiting.Until(() => server.HasExited || Lifecycle.IsReady(data), TimeSpan.FromMinutes(1), "It does not respond");
+            if (server.HasExited)
+                server.Wait();
+        }
+        catch (HookException error)
+        {
+            throw new HookException($"{Preflight.TargetDoesNotStart.Of(journal.Target.Label, error.Message.TrimEnd('.'))}");
+        }
+        var servers = new ServerPair(options, source, Server.Connect(options, journal.Target.Label, Scratch, ""));
+        hook.Report(Preflight.Examine(servers, CopyFacts.Observe(servers), [CopyMethod.Logical], hostFolder: null));
+    }
+}

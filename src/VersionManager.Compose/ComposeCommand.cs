@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+using VersionManager.Compose.Agents;
+using VersionManager.Compose.Docker;
+using VersionManager.Compose.Driving;
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Compose;
+
+/// <summary>The program vmcompose. Its commands with an underscore are those of its own containers and processes.</summary>
+public static partial class ComposeCommand
+{
+    public const string Name = "vmcompose";
+
+    private const string Watchdog = "_recover";
+
+    // The watchdog of a killed run may still be at work.
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>Returns the exit status: 1 for a failure, and 2 for a wrong command line.</summary>
+    public static int Run(string[] words)
+    {
+        Libc.SetUmask(0b000_111_111);
+        var process = Hook.OfThisProcess(Console.Out);
+        FrontEnd.Current = FrontEnd.Of(name => process[name]) ?? FrontEnd.Compose;
+        switch (words)
+        {
+            case ["_agent"]:
+                return new Agent(process).Serve(Console.In);
+            case ["_watch"]:
+                return new FollowerWatch(process).Run(Workspace.Command);
+            case ["_wait"]:
+                Thread.Sleep(TimeSpan.FromHours(1));
+                return 0;
+            case [Watchdog, .. string[] original]:
+                _ = StartSession();
+                Console.In.ReadToEnd();
+                return Execute(original, process, isRecovery: true);
+            case ["--version"]:
+                Console.WriteLine($"{Name} {typeof(ComposeCommand).Assembly.GetName().Version!.ToString(3)}");
+                return 0;
+            case ["help"] or [.., "-h" or "--help"]:
+                Console.WriteLine(Arguments.Usage);
+                return 0;
+            default:
+                return Execute(words, process, isRecovery: false);
+        }
+    }
+
+    private static int Execute(string[] words, Hook process, bool isRecovery)
+    {
+        var terminal = new Terminal(Console.Out, Console.Error);
+        Arguments? arguments = null;
+        try
+        {
+            arguments = Arguments.Parse(words);
+            var engine = new Engine(process.Variables);
+            var project = new Project(engine, arguments.ComposeOptions, arguments.Service);
+            var workspace = new Workspace($"{project.Service.Project}.{project.Service.Name}");
+            var sidecars = new Sidecars(engine, project.Service, workspace, terminal) { Consent = arguments.Consent };
+            if (arguments.Command == "status")
+            {
+                new Status(engine, project, sidecars, terminal).Show(workspace.Load());
+                return 0;
+            }
+            using SafeFileHandle held =
+                workspace.TryLock(LockTimeout, () => terminal.Say("Waiting for another vmcompose"))
+                ?? throw new HookException($"Another vmcompose is working on {project.Service.Name}.");
+            using Process? watchdog = isRecovery ? null : StartWatchdog(words);
+            try
+            {
+                var operation = new Operation(arguments, engine, project, workspace, sidecars, terminal);
+                if (isRecovery)
+                    operation.Recover();
+                else if (arguments.Command == "upgrade")
+                    operation.Upgrade();
+                else
+                    operation.Finish();
+                if (arguments.PrintsJson && !isRecovery)
+                    Console.WriteLine(operation.Result.ToJsonString());
+                return 0;
+            }
+            finally
+            {
+                watchdog?.Kill();
+                sidecars.Dispose();
+                workspace.Prune();
+            }
+        }
+        catch (Exception error) when (Hook.IsExpected(error))
+        {
+            terminal.Fail(arguments is null ? $"{error.Message} See 'vmcompose --help'." : error.Message);
+            return arguments is null ? 2 : 1;
+        }
+    }
+
+    // If this process is killed, the watchdog's input ends, and it reverts or completes the upgrade.
+    private static Process StartWatchdog(string[] words)
+    {
+        var start = new ProcessStartInfo("/proc/self/exe", [Name, Watchdog, .. words]) { RedirectStandardInput = true };
+        start.Environment.Remove(Upgrade.SuspendVariable);
+        return Process.Start(start)!;
+    }
+
+    [LibraryImport("libc.so.6", EntryPoint = "setsid")]
+    private static partial int StartSession();
+}

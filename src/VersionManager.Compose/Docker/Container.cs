@@ -1,0 +1,98 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using VersionManager.Compose.Plans;
+
+namespace VersionManager.Compose.Docker;
+
+/// <summary>A container in one network.</summary>
+/// <param name="Network">The network's id.</param>
+/// <param name="Addresses">Its IPv4 address, and any IPv6 address.</param>
+/// <param name="Names">What other containers call it.</param>
+/// <param name="IsStatic">Whether the Compose file fixes the address.</param>
+internal sealed record Endpoint(string Network, string[] Addresses, string[] Names, bool IsStatic);
+
+#pragma warning disable CA1507 // The names are Docker's.
+
+/// <summary>The output of <c>docker container inspect</c>.</summary>
+internal sealed class Container(JsonNode node)
+{
+    private const int LongestStartSeconds = 60;
+
+    public string Id => (string)node["Id"]!;
+
+    public string Name => ((string)node["Name"]!).TrimStart('/');
+
+    public string ImageId => (string)node["Image"]!;
+
+    public string Image => (string)node["Config"]!["Image"]!;
+
+    public bool IsRunning => (string?)node["State"]!["Status"] == "running";
+
+    public long StartedAt => UnixSeconds(node["State"]!["StartedAt"]);
+
+    public string[] Command => Texts(node["Config"]!["Cmd"]);
+
+    public string? User => (string?)node["Config"]!["User"] is [_, ..] user ? user : null;
+
+    public string? Data => Variable(node, "PGDATA");
+
+    /// <summary>Whether <c>docker stop</c> requests a fast shutdown, and does not wait for clients.</summary>
+    public bool StopsFast => (string?)node["Config"]!["StopSignal"] is "SIGINT" or "INT" or "2";
+
+    public bool UsesHostNetwork => (string?)node["HostConfig"]!["NetworkMode"] == "host";
+
+    public string Ipc => (string?)node["HostConfig"]!["IpcMode"] ?? "";
+
+    public string[] ComposeFiles =>
+        ((string?)node["Config"]!["Labels"]?["com.docker.compose.project.config_files"] ?? "").Split(',');
+
+    public string HostsFile => (string?)node["HostsPath"] ?? "";
+
+    public IEnumerable<Mount> Mounts =>
+        from mount in node["Mounts"] as JsonArray ?? []
+        select new Mount(
+            (string)mount["Type"]!,
+            (string?)mount["Name"] ?? (string)mount["Source"]!,
+            (string)mount["Destination"]!,
+            IsReadOnly: (bool?)mount["RW"] == false
+        );
+
+    public IEnumerable<Endpoint> Endpoints =>
+        from pair in node["NetworkSettings"]!["Networks"] as JsonObject ?? []
+        let network = pair.Value
+        where (string?)network["IPAddress"] is [_, ..]
+        select new Endpoint(
+            (string)network["NetworkID"]!,
+            [.. new[] { (string?)network["IPAddress"], (string?)network["GlobalIPv6Address"] }.OfType<string>().Except([""])],
+            [.. Texts(network["Aliases"]).Union(Texts(network["DNSNames"])).Union([Name])],
+            (string?)network["IPAMConfig"]?["IPv4Address"] is [_, ..]
+        );
+
+    /// <summary>The host's addresses and ports that lead to one of the container's.</summary>
+    public IEnumerable<(string Address, int Port)> Published(int port) =>
+        from binding in node["NetworkSettings"]!["Ports"]?[$"{port}/tcp"] as JsonArray ?? []
+        select ((string)binding["HostIp"]!, int.Parse((string)binding["HostPort"]!, CultureInfo.InvariantCulture));
+
+    /// <summary>Whether a process that started at a Unix time belongs to the container's current run.</summary>
+    /// <remarks>Docker may record the start only after the processes have started, so they can be older than that.</remarks>
+    public bool HasStarted(long? process)
+    {
+        long notRunning = Math.Max(UnixSeconds(node["Created"]), UnixSeconds(node["State"]!["FinishedAt"]));
+        return process >= Math.Clamp(notRunning, StartedAt - LongestStartSeconds, StartedAt);
+    }
+
+    public bool IsIn(string network) => Endpoints.Any(each => each.Network == network);
+
+    public string? Variable(string name) => Variable(node, name);
+
+    public static string[] Texts(JsonNode? list) => [.. (list as JsonArray ?? []).Select(item => (string)item!)];
+
+    /// <summary>A variable of a container or an image.</summary>
+    public static string? Variable(JsonNode inspected, string name) =>
+        Texts(inspected["Config"]?["Env"])
+            .LastOrDefault(pair => pair.StartsWith($"{name}=", StringComparison.Ordinal))
+            ?[(name.Length + 1)..];
+
+    private static long UnixSeconds(JsonNode? time) =>
+        DateTimeOffset.Parse((string)time!, CultureInfo.InvariantCulture).ToUnixTimeSeconds();
+}

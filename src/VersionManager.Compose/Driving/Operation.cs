@@ -1,0 +1,256 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using VersionManager.Compose.Docker;
+using VersionManager.Compose.Plans;
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Servers;
+
+namespace VersionManager.Compose.Driving;
+
+/// <summary>The plans, confirmation and results of upgrade and finish. The caller has the lock.</summary>
+internal sealed class Operation
+{
+    private static readonly Option[] Options =
+    [
+        Variable.AcceptChanges,
+        Variable.BlockDdl,
+        Variable.CopyJobs,
+        Variable.CopyRate,
+        Variable.PauseCopy,
+        Variable.ReverseReplication,
+        Variable.RollbackWal,
+        Variable.VerifyRate,
+    ];
+
+    private readonly Arguments _arguments;
+    private readonly Workspace _workspace;
+    private readonly Sidecars _sidecars;
+    private readonly Terminal _terminal;
+    private readonly Discovery _discovery;
+    private readonly Goal _goal;
+    private readonly Servers _servers;
+    private readonly Upgrade _upgrade;
+    private readonly Status _status;
+    private readonly Service _service;
+
+    public Operation(
+        Arguments arguments,
+        Engine engine,
+        Project project,
+        Workspace workspace,
+        Sidecars sidecars,
+        Terminal terminal
+    )
+    {
+        (_arguments, _workspace, _sidecars, _terminal, _service) = (arguments, workspace, sidecars, terminal, project.Service);
+        var hold = new ClientHold(engine, workspace.Key);
+        hold.Check();
+        workspace.InstallProgram();
+        _discovery = new(engine, project, sidecars, terminal);
+        _goal = _discovery.ReadGoal();
+        if (workspace.Load() is { } journal && journal.Volume != _goal.Volume)
+            throw new HookException($"The upgrade in progress uses {journal.Volume}, but the file mounts {_goal.Volume}.");
+        _discovery.RequireOnlyServer(_goal.Volume);
+        _servers = new(engine, project, sidecars, _goal, hold, terminal);
+        _upgrade = new(project, workspace, _servers, sidecars, terminal);
+        _status = new(engine, project, sidecars, terminal);
+        // The superuser's password may have changed since the entry point set it.
+        if (Environment.GetEnvironmentVariable("VMCOMPOSE_PASSWORD") is string password)
+            sidecars.Login["POSTGRES_PASSWORD"] = password;
+    }
+
+    /// <summary>The output of --json.</summary>
+    public JsonObject Result { get; } = [];
+
+    /// <summary>Completes or reverts an interrupted run. Returns the journal if the source follows.</summary>
+    public Journal? Recover()
+    {
+        Journal? journal = _workspace.Load();
+        if (journal is not null && _servers.ChangeVolume(AgentCommand.CheckActiveData, journal).HasData != true)
+        {
+            throw new HookException(
+                $"{journal.Volume} no longer has the data of {journal.Active.Image}. If you have replaced it, abandon "
+                    + $"the upgrade: docker rm -f {_sidecars.ServerName} {_sidecars.WatchName}; rm -r {Quote(_workspace.Folder)}"
+            );
+        }
+        if (journal is null or { Step: Step.Following })
+            return journal;
+        string verb = journal.Step < Step.Switching ? "reverts" : "completes";
+        _terminal.Say(
+            $"The switch to {journal.Target.Image} was interrupted at the step {journal.Step}. This run first {verb} it."
+        );
+        if (_arguments.IsDryRun)
+            return journal;
+        _sidecars.Dispose();
+        return _upgrade.Settle();
+    }
+
+    public void Upgrade()
+    {
+        Journal? following = Recover();
+        if (following is { Step: not Step.Following })
+            return;
+        if (Plan(following) is not { } journal)
+            return;
+        if (_goal.Change is not null)
+            throw new HookException($"Change the Compose file first. {_goal.Change}");
+        if (_arguments.IsDryRun)
+            return;
+        Confirm();
+        Switch(journal);
+        Result["port"] = journal.Profile?.Port;
+        _terminal.Say($"{_service.Name} runs {journal.Target.Image}. Compared {_terminal.Verification}.");
+        Report(journal.Source, journal.Target);
+    }
+
+    public void Finish()
+    {
+        Journal? journal = Recover();
+        if (journal is null)
+            _terminal.Say("No upgrade is in progress.");
+        else if (journal.Step != Step.Following)
+            return;
+        else if (_goal.Change is not null || !UpgradeDecision.Describes(_goal.Release, journal.Target))
+        {
+            throw new HookException(
+                $"{journal.Target.Image} has the data, but the file no longer describes it. Restore the file, or run "
+                    + "'vmcompose upgrade' to go back."
+            );
+        }
+        else
+        {
+            _terminal.Say($"Finishing stops {journal.Source.Image}, and keeps its data. Going back then copies everything.");
+            if (_arguments.IsDryRun)
+                return;
+            Confirm();
+            _upgrade.Finish(journal with { Target = _goal.Release with { Label = journal.Target.Label } });
+            _upgrade.Settle();
+        }
+        Report(null, _goal.Release);
+    }
+
+    // Prints the plan. Returns null if the file's version has the data.
+    private Journal? Plan(Journal? following)
+    {
+        string id = RandomNumberGenerator.GetHexString(16, lowercase: true);
+        Journal? journal = following is null
+            ? UpgradeDecision.Plan(id, _goal.Volume, _discovery.FindCurrent(_goal, _arguments.From), _goal.Release)
+            : UpgradeDecision.PlanWhileFollowing(id, following, _goal.Release);
+        if (journal is null)
+        {
+            KeepCurrent(following);
+            return null;
+        }
+        foreach (Finding accepted in _arguments.Consent.Judge(following is null ? _discovery.Findings : []).Require())
+            _terminal.Warn($"{accepted}");
+        journal = journal with { Options = ReadOptions().UnionBy(journal.Options, pair => pair.Key).ToDictionary() };
+        _terminal.Say($"{_service.Name} goes from {Describe(journal.Source)} to {Describe(journal.Target)}.");
+        Container? server = _servers.Find(journal.Source) is { IsRunning: true } ? _servers.Serve(journal) : null;
+        if (server is null)
+            _terminal.Say($"  Starts {journal.Source.Image} again, and checks its databases.");
+        else if (following is null)
+            journal = Survey(journal, server);
+        else
+            _terminal.Say($"  {_status.DescribeFollower(following)}");
+        if (journal.Source.Facts.Libraries != journal.Target.Facts.Libraries && following is null)
+            _terminal.Say("  Text can sort differently with the new image. Every index is built again.");
+        string pauses = following is null ? "for a restart, and again for the switch" : "for the switch";
+        _terminal.Say($"  New connections wait a few seconds {pauses}. Open ones are reset.");
+        return journal;
+    }
+
+    private void KeepCurrent(Journal? following)
+    {
+        if (_goal.Change is not null)
+            throw new HookException($"Change the Compose file first. {_goal.Change}");
+        string next = _service.IsBuilt ? " If you have changed its Dockerfile, run 'docker compose build' first." : "";
+        _terminal.Say($"{Describe(_goal.Release)} can run the data as it is, so there is nothing to copy.{next}");
+        if (following is null && _arguments.From is null)
+            _terminal.Say("If another Alpine or Debian release has made the data, name its image with --from.");
+        if (following is not null && !_arguments.IsDryRun)
+            _upgrade.KeepFollowing(following);
+        Report(null, _goal.Release);
+    }
+
+    private Journal Survey(Journal journal, Container server)
+    {
+        using AgentProcess agent = _sidecars.SurveyAgent(journal, server);
+        return journal with { Profile = agent.Call(AgentCommand.Survey, journal).Profile };
+    }
+
+    private void Switch(Journal journal)
+    {
+        // The first signal cancels the copy, but not a pause. A second one leaves the rest to the watchdog.
+        using var interrupted = new CancellationTokenSource();
+        CancellationToken stop = interrupted.Token;
+        void Cancel(PosixSignalContext context)
+        {
+            context.Cancel = !stop.IsCancellationRequested;
+            interrupted.Cancel();
+        }
+        using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Cancel);
+        using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Cancel);
+        try
+        {
+            if (journal.UpgradeId is not null)
+                _servers.ChangeVolume(AgentCommand.GrantAccess, journal);
+            if (journal.Profile is null)
+                journal = Survey(journal, _servers.Serve(journal));
+            _upgrade.Copy(journal, _arguments.MaxPause, stop);
+        }
+        catch (Exception error) when (Hook.IsExpected(error) || error is OperationCanceledException)
+        {
+            // Reverting can fail too, and must not hide the cause.
+            _terminal.Fail(stop.IsCancellationRequested ? "Interrupted." : error.Message);
+            _sidecars.StopServerAgents();
+            _upgrade.Settle();
+            throw new HookException($"{_service.Name} was not switched. 'vmcompose status' shows what serves.");
+        }
+        _upgrade.Settle();
+    }
+
+    private void Confirm()
+    {
+        if (_arguments.IsConfirmed)
+            return;
+        Console.Error.Write("Continue? [y/N] ");
+        if (Console.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+            throw new HookException("Nothing was changed. Answer y, or pass --yes.");
+    }
+
+    private void Report(Release? from, Release to)
+    {
+        Journal? journal = _workspace.Load();
+        if (journal is not null)
+            _status.ShowChoices(journal);
+        if (_upgrade.OldData is [_, ..] && _servers.Find(_goal.Release) is { } server)
+        {
+            _terminal.Say("The server keeps its settings for replication, such as wal_level, until its next restart.");
+            _terminal.Say("The old data lacks the later writes. When you no longer need it, delete it:");
+            Result["delete"] = $"docker exec {server.Name} rm -r {string.Join(' ', _upgrade.OldData.Select(Quote))}";
+            _terminal.Say($"  {Result["delete"]}");
+        }
+        Result["from"] = from?.Facts.Major;
+        Result["to"] = to.Facts.Major;
+        Result["follows"] = journal is not null;
+        Result["verification"] = _terminal.Verification;
+        Result["pauses"] = new JsonArray([.. _servers.Pauses.Select(pause => (JsonNode)Math.Round(pause.TotalSeconds, 3))]);
+        Result["data"] = to.Data;
+        Result["oldData"] = _upgrade.OldData.LastOrDefault();
+    }
+
+    private static string Describe(Release release) =>
+        $"{release.Image} (PostgreSQL {release.Facts.Major}, {release.Facts.Libraries})";
+
+    private static string Quote(string path) => $"'{path.Replace("'", @"'\''")}'";
+
+    private static Dictionary<string, string> ReadOptions() =>
+        (
+            from option in Options
+            let value = Environment.GetEnvironmentVariable(option.Name)
+            where value is not null
+            select KeyValuePair.Create(option.Name, value)
+        ).ToDictionary();
+}

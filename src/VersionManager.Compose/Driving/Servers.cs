@@ -1,0 +1,118 @@
+using System.Diagnostics;
+using VersionManager.Compose.Docker;
+using VersionManager.Compose.Plans;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+
+namespace VersionManager.Compose.Driving;
+
+/// <summary>Starts the two servers of an upgrade, and holds the clients of the service's.</summary>
+internal sealed class Servers(Engine engine, Project project, Sidecars sidecars, Goal goal, ClientHold hold, Terminal terminal)
+{
+    private long? _heldSince;
+
+    /// <summary>How long new connections waited in each pause of this run.</summary>
+    public List<TimeSpan> Pauses { get; } = [];
+
+    /// <summary>Runs a command of root's agent.</summary>
+    public AgentResponse ChangeVolume(AgentCommand command, Journal journal) =>
+        sidecars.VolumeAgent(goal.Release.ImageId, journal.Volume).Call(command, journal);
+
+    /// <summary>The service's container, if it has a version's image and data; it may be stopped.</summary>
+    public Container? Find(Release release) =>
+        project.Containers() is [Container only]
+        && only.ImageId == release.ImageId
+        && Path.TrimEndingDirectorySeparator(only.Data ?? "") == release.Data
+        && only.Mounts.Any(mount => mount.Source == goal.Volume && mount.Target == release.Mount)
+            ? only
+            : null;
+
+    /// <summary>Gives the service a container of the active version, whatever the file has, and waits for its server.</summary>
+    public Container Serve(Journal journal)
+    {
+        bool isInFile = goal.Change is null && UpgradeDecision.Describes(goal.Release, journal.Active);
+        Container? container = Find(journal.Active) ?? (isInFile ? Find(goal.Release) : null);
+        if (container is not { IsRunning: true })
+        {
+            // Docker may be waiting to restart it.
+            if (container is not null)
+                engine.Stop(container);
+            if (isInFile)
+                project.Start();
+            else if (container is null)
+                project.Start(journal.Active, journal.Volume);
+            else
+                engine.Run("start", container.Id);
+        }
+        container = project.Containers().FirstOrDefault() ?? throw new HookException($"{project.Service.Name} was removed.");
+        AwaitReady(container, AgentCommand.ReadActiveStart, journal);
+        ReadLogin(container);
+        return container;
+    }
+
+    public void StartInactive(Journal journal)
+    {
+        ChangeVolume(AgentCommand.GrantAccess, journal);
+        AwaitReady(sidecars.StartServer(journal), AgentCommand.ReadInactiveStart, journal);
+    }
+
+    public void Restart(Container server, Journal journal)
+    {
+        engine.Stop(server);
+        engine.Run("start", server.Id);
+        AwaitReady(engine.Find(server.Id)!, AgentCommand.ReadActiveStart, journal);
+    }
+
+    /// <summary>Stops the service's containers and the upgrade's server.</summary>
+    public void StopAll() =>
+        engine.Stop([.. project.Containers(), .. new[] { engine.Find(sidecars.ServerName) }.OfType<Container>()]);
+
+    public void PrepareHold(Container server, Journal journal) =>
+        hold.Prepare(server, journal.Profile!.Port, network => sidecars.Occupy(network, goal.Release.ImageId))
+            .ForEach(terminal.Warn);
+
+    public void Hold()
+    {
+        _heldSince = Stopwatch.GetTimestamp();
+        hold.Start();
+    }
+
+    /// <summary>Also undoes the hold of an earlier process.</summary>
+    public void Release()
+    {
+        hold.Admit();
+        if (_heldSince is long since)
+        {
+            Pauses.Add(Stopwatch.GetElapsedTime(since));
+            terminal.Say($"  New connections waited up to {Pauses[^1].TotalSeconds:0.0} s");
+        }
+        _heldSince = null;
+        hold.Release();
+        sidecars.Remove("placeholder");
+    }
+
+    // A recovery takes as long as it needs, so only an exit of the container ends the wait.
+    private void AwaitReady(Container container, AgentCommand readStart, Journal journal)
+    {
+        for (int poll = 1; !container.HasStarted(ChangeVolume(readStart, journal).ReadySince); poll++, Thread.Sleep(10))
+        {
+            if (
+                poll % 50 == 0
+                && (engine.Find(container.Id) is not { IsRunning: true } now || now.StartedAt != container.StartedAt)
+            )
+                throw new HookException($"{container.Name} has stopped: {string.Join(' ', engine.Logs(container.Id, 6))}");
+        }
+    }
+
+    // The entry point reads a password file before it gives up root, so the file may be root's.
+    private void ReadLogin(Container container)
+    {
+        foreach (string name in ((string[])["POSTGRES_USER", "POSTGRES_PASSWORD"]).Except(sidecars.Login.Keys))
+        {
+            string? value = container.Variable($"{name}_FILE") is [_, ..] file
+                ? engine.Docker("exec", container.Id, "cat", "--", file).Text()
+                : container.Variable(name);
+            sidecars.Login[name] = value ?? "";
+        }
+    }
+}

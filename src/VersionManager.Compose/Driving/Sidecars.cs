@@ -1,0 +1,205 @@
+using VersionManager.Compose.Docker;
+using VersionManager.Compose.Plans;
+using VersionManager.Contracts.Findings;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Compose.Driving;
+
+/// <summary>The upgrade's own containers. None has a network, except the placeholders, which have nothing else.</summary>
+internal sealed class Sidecars(Engine engine, Service service, Workspace workspace, Terminal terminal) : IDisposable
+{
+    private const string ServiceLabel = "versionmanager.compose.service";
+    private const string RoleLabel = "versionmanager.compose.role";
+
+    private static readonly string[] Supervised = ["--detach", "--restart=unless-stopped", "--env-file=/dev/stdin"];
+
+    private readonly List<AgentProcess> _agents = [];
+    private AgentProcess? _volumeAgent;
+
+    /// <summary>The superuser and its password, as hooks get them.</summary>
+    public Dictionary<string, string> Login { get; set; } = [];
+
+    /// <summary>The harms that the hooks let pass.</summary>
+    public Consent Consent { get; init; } = Consent.None;
+
+    public string ServerName => $"vmcompose.{workspace.Key}.server";
+
+    public string WatchName => $"vmcompose.{workspace.Key}.watch";
+
+    public ImageFacts Probe(string image, string? user)
+    {
+        using AgentProcess agent = StartAgent("agent", image, user is null ? [] : [$"--user={user}"]);
+        return agent.Call(AgentCommand.ProbeImage).Image!;
+    }
+
+    /// <summary>Root, with only the rights to make folders and give them away. The host's root never opens the volume.</summary>
+    public AgentProcess VolumeAgent(string image, string volume) =>
+        _volumeAgent = _volumeAgent is { HasExited: false } running
+            ? running
+            : StartAgent(
+                "volume",
+                image,
+                [
+                    .. ((string[])["CHOWN", "DAC_OVERRIDE", "FOWNER", "SETUID", "SETGID"]).Select(right => $"--cap-add={right}"),
+                    "--user=0:0",
+                    "--read-only",
+                    $"--mount={VolumeMount(volume).ToOption()}",
+                ]
+            );
+
+    /// <summary>Runs in a version's image, as the account of the server that has the clients.</summary>
+    public AgentProcess ServerAgent(Journal journal, Release release) =>
+        StartAgent("agent", release.ImageId, [.. AsServer(journal, isReadOnly: false), .. ServiceMounts(journal, release: null)]);
+
+    /// <summary>Reaches the running server's own socket through /proc, and cannot change the volume.</summary>
+    public AgentProcess SurveyAgent(Journal journal, Container server) =>
+        StartAgent(
+            "agent",
+            journal.Newer.ImageId,
+            [.. AsServer(journal, isReadOnly: true), .. ServiceMounts(journal, release: null), $"--pid=container:{server.Id}"],
+            showsPlan: true
+        );
+
+    /// <summary>Starts the version that has no clients, unless it runs. No entry point runs, so none can call initdb.</summary>
+    public Container StartServer(Journal journal)
+    {
+        if (engine.Find(ServerName) is { IsRunning: true } running)
+            return running;
+        Remove("server");
+        Release release = journal.Inactive;
+        string[] options =
+        [
+            .. Supervised,
+            .. AsServer(journal, isReadOnly: false),
+            .. ServiceMounts(journal, release),
+            $"--name={ServerName}",
+            "--stop-signal=SIGINT",
+            "--shm-size=1g",
+            // The server may listen on the service's own address, and read its TLS key as a member of ssl-cert.
+            "--sysctl=net.ipv4.ip_nonlocal_bind=1",
+            .. release.Facts.OtherGroups.Select(group => $"--group-add={group}"),
+            .. service.AddedGroups.Select(group => $"--group-add={group}"),
+            $"--entrypoint={release.Facts.Bin}/postgres",
+        ];
+        // Its socket must not replace one that the service shares, and it has no network for an archive.
+        string[] arguments = ["-D", VolumeLayout.InContainer.Aside(release), "-p", $"{journal.Profile!.Port}", "-k", "."];
+        Run("server", options, release.ImageId, [.. release.Arguments, .. arguments, "--archive_mode=off"])
+            .Run(EnvironmentFile(service.Environment.Where(pair => !pair.Key.StartsWith("POSTGRES_", StringComparison.Ordinal))));
+        return engine.Find(ServerName)!;
+    }
+
+    public void StopServer()
+    {
+        if (engine.Find(ServerName) is { } server)
+            engine.Stop(server);
+        Remove("server");
+    }
+
+    public void StartWatch(Journal journal)
+    {
+        if (engine.Find(WatchName) is { IsRunning: true })
+            return;
+        Remove("watch");
+        string[] options = [.. Supervised, .. AsServer(journal, isReadOnly: false), $"--name={WatchName}"];
+        RunProgram("watch", options, journal.Newer.ImageId, "_watch").Run(EnvironmentFile(HookVariables(journal)));
+    }
+
+    public void Occupy(string network, string image) =>
+        RunProgram("placeholder", ["--detach", "--rm", "--user=65534"], image, "_wait", network).Run();
+
+    public string[] List() => engine.List($"label={ServiceLabel}={workspace.Key}");
+
+    public void Remove(string role) => engine.Remove($"label={ServiceLabel}={workspace.Key}", $"label={RoleLabel}={role}");
+
+    /// <summary>Also stops those of an earlier process. The volume's stays, since a full disk allows no new one.</summary>
+    public void StopServerAgents()
+    {
+        foreach (AgentProcess agent in _agents.Where(agent => agent != _volumeAgent))
+            agent.Dispose();
+        Remove("agent");
+    }
+
+    public void Dispose()
+    {
+        StopServerAgents();
+        _volumeAgent?.Dispose();
+        Remove("volume");
+    }
+
+    private static Mount VolumeMount(string volume) =>
+        new(Path.IsPathRooted(volume) ? "bind" : "volume", volume, VolumeLayout.InContainer.Root);
+
+    // This format has no way to write a line break. A name without a value would get that of root's environment.
+    private static string EnvironmentFile(IEnumerable<KeyValuePair<string, string>> variables) =>
+        RawText.From(
+            string.Concat(
+                from pair in variables
+                where pair.Key is [_, ..] && !pair.Key.Any(char.IsWhiteSpace) && !pair.Value.AsSpan().ContainsAny('\r', '\n')
+                select $"{pair.Key}={pair.Value}\n"
+            )
+        );
+
+    private Dictionary<string, string> HookVariables(Journal journal)
+    {
+        Dictionary<string, string> variables = VolumeLayout.InContainer.HookVariables(journal);
+        variables["VM_ACCEPT"] = Consent.ToString();
+        variables[FrontEnd.Variable] = FrontEnd.Current.Name;
+        // Some images have one of their own.
+        variables["POSTGRES_PASSWORD"] = "";
+        foreach ((string name, string value) in Login)
+        {
+            if (name != "POSTGRES_PASSWORD" || journal.Profile?.NeedsPassword != false)
+                variables[name] = value;
+        }
+        return variables;
+    }
+
+    private string[] AsServer(Journal journal, bool isReadOnly)
+    {
+        ImageFacts owner = journal.Active.Facts;
+        Mount account = new("bind", workspace.InstallAccount(owner), "/etc/passwd", IsReadOnly: true);
+        Mount volume = VolumeMount(journal.Volume) with { IsReadOnly = isReadOnly };
+        return [$"--user={owner.User}:{owner.Group}", $"--mount={account.ToOption()}", $"--mount={volume.ToOption()}"];
+    }
+
+    // Settings can name certificates, included files and libraries there. Only a server may write to them.
+    private IEnumerable<string> ServiceMounts(Journal journal, Release? release)
+    {
+        foreach (Mount mount in service.Mounts.Where(mount => mount.Target != "/etc/passwd" && mount.Source != ""))
+        {
+            if (mount.Source == journal.Volume && release is null)
+                continue;
+            // Docker would create a missing volume.
+            if (mount.Kind == "bind" ? !Path.Exists(mount.Source) : engine.Inspect("volume", mount.Source) is null)
+                continue;
+            string target = mount.Source == journal.Volume ? release!.Mount : mount.Target;
+            Mount shared = mount with { Target = target, IsReadOnly = mount.IsReadOnly || release is null };
+            yield return $"--mount={shared.ToOption()}";
+        }
+    }
+
+    private AgentProcess StartAgent(string role, string image, string[] options, bool showsPlan = false)
+    {
+        Tool container = RunProgram(role, ["--interactive", "--rm", "--sig-proxy=false", .. options], image, "_agent");
+        _agents.Add(new(container, HookVariables, line => terminal.Relay(line, showsPlan)));
+        return _agents[^1];
+    }
+
+    private Tool RunProgram(string role, string[] options, string image, string command, string network = "none")
+    {
+        Mount program = new("bind", workspace.ProgramFolder, Workspace.ProgramMount, IsReadOnly: true);
+        // The host's OpenSSL may not understand the image's configuration.
+        string[] own = [$"--mount={program.ToOption()}", "--env=OPENSSL_CONF=/dev/null", $"--entrypoint={Workspace.Command[0]}"];
+        return Run(role, [.. options, .. own], image, [.. Workspace.Command[1..], "vmcompose", command], network);
+    }
+
+    private Tool Run(string role, string[] options, string image, string[] command, string network = "none") =>
+        engine
+            .Docker("run", "--pull=never", $"--network={network}", "--no-healthcheck", "--cap-drop=ALL")
+            .With("--security-opt=no-new-privileges", "--security-opt=label=disable")
+            .With($"--label={ServiceLabel}={workspace.Key}", $"--label={RoleLabel}={role}")
+            // An image that Compose has built has the service's labels, and Compose would take the container for its own.
+            .With("--label=com.docker.compose.project=", "--label=com.docker.compose.service=")
+            .With(options.Contains("--interactive") ? ["--log-driver=none"] : ["--log-driver=json-file", "--log-opt=max-size=1m"])
+            .With([.. options, image, .. command]);
+}

@@ -1,0 +1,69 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Compose.Driving;
+
+/// <summary>What the operator sees. Names from a database or a container reach the terminal without control characters.</summary>
+internal sealed class Terminal(TextWriter output, TextWriter errors)
+{
+    private readonly HashSet<string> _warned = [];
+    private string _activity = "";
+
+    /// <summary>What the last comparison has covered.</summary>
+    public string? Verification { get; private set; }
+
+    /// <summary>A hook's line of JSON; null for any other line.</summary>
+    public static JsonObject? ParseReport(string line)
+    {
+        try
+        {
+            return line.StartsWith('{')
+                ? JsonNode.Parse(line, null, new() { AllowDuplicateProperties = false }) as JsonObject
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public void Say(string line) => Write(output, line);
+
+    public void Warn(string message)
+    {
+        if (_warned.Add(message))
+            Write(errors, $"warning: {message}");
+    }
+
+    public void Fail(string message) => Write(errors, $"error: {message}");
+
+    /// <summary>Shows a line of a hook's output. Progress is shown once per activity.</summary>
+    public void Relay(string line, bool showsPlan)
+    {
+        if (line.Split(' ', 2) is ["warning:", string warning])
+            Warn(warning);
+        else if (ParseReport(line) is { } report)
+            RelayReport(report);
+        else if (showsPlan)
+            Say($"  {(line.Split(' ', 3) is ["plan:", _, string fact] ? fact : line)}");
+    }
+
+    private void RelayReport(JsonObject report)
+    {
+        if (report["verification"] is JsonObject evidence)
+            Verification = $"{evidence["items"]} rows in {evidence["objects"]} objects: {evidence["method"]}";
+        else if ($"{report["message"]}".Split(':')[0] is string activity && activity != _activity && activity != "In sync")
+            Say($"  {_activity = activity}");
+    }
+
+    // The upgrade must go on when its terminal has closed.
+    private static void Write(TextWriter writer, string line)
+    {
+        try
+        {
+            writer.WriteLine(Hook.OneLine(line));
+        }
+        catch (IOException) { }
+    }
+}

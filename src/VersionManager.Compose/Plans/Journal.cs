@@ -1,0 +1,98 @@
+using System.Text.Json.Serialization;
+
+namespace VersionManager.Compose.Plans;
+
+/// <summary>How far an upgrade has got. Each is recorded before its work begins. The names are stored.</summary>
+internal enum Step
+{
+    /// <summary>The source gets the settings for replication, and restarts. An interruption reverts this step.</summary>
+    Configuring,
+
+    /// <summary>The target is filled and verified, up to the last write. An interruption reverts this step.</summary>
+    Copying,
+
+    /// <summary>The target has every write, and takes the source's place. An interruption no longer reverts.</summary>
+    Switching,
+
+    /// <summary>The target serves, and the copy's replication is removed or reversed.</summary>
+    CleaningUp,
+
+    /// <summary>The source follows until the operator finishes or goes back.</summary>
+    Following,
+
+    /// <summary>Replication is removed from both servers.</summary>
+    Finishing,
+
+    /// <summary>The source's data is set aside, and the files of the upgrade are deleted.</summary>
+    Retiring,
+}
+
+/// <summary>What the upgrade needs to know of the running server.</summary>
+/// <param name="Port">Its TCP port, which also names its sockets.</param>
+/// <param name="NeedsPassword">Whether its socket asks the superuser for one.</param>
+/// <param name="Initdb">The arguments with which initdb makes a similar cluster.</param>
+/// <param name="Settings">The lines of postgresql.conf that both servers get until the upgrade ends.</param>
+internal sealed record ServerProfile(int Port, bool NeedsPassword, string[] Initdb, string Settings);
+
+/// <summary>An upgrade in progress. It is kept on the host, where the server's account cannot change it.</summary>
+/// <param name="Id">The cutover's id, 16 hexadecimal digits.</param>
+/// <param name="Volume">The name of the volume, or the path of the host's folder.</param>
+/// <param name="Source">The version that served at the start.</param>
+/// <param name="Target">The version that is to serve.</param>
+/// <param name="IsForward">False when going back.</param>
+internal sealed record Journal(string Id, string Volume, Release Source, Release Target, bool IsForward)
+{
+    public const int CurrentFormat = 1;
+
+    public int Format { get; set; } = CurrentFormat;
+
+    public Step Step { get; init; }
+
+    public ServerProfile? Profile { get; init; }
+
+    /// <summary>When going back to a target that follows, the id of the upgrade that made it; else null.</summary>
+    public string? UpgradeId { get; init; }
+
+    /// <summary>Whether reverse replication has started. It may have ended since.</summary>
+    public bool HasFollower { get; init; }
+
+    /// <summary>The recipe's options, without passwords.</summary>
+    public Dictionary<string, string> Options { get; set; } = [];
+
+    /// <summary>The version that has the clients, or is about to get them.</summary>
+    [JsonIgnore]
+    public Release Active => Step >= Step.Switching ? Target : Source;
+
+    [JsonIgnore]
+    public Release Inactive => Step >= Step.Switching ? Source : Target;
+
+    [JsonIgnore]
+    public Release Newer => IsForward ? Target : Source;
+
+    [JsonIgnore]
+    public Release Older => IsForward ? Source : Target;
+
+    /// <summary>Starts going back from <see cref="Step.Following"/>.</summary>
+    public Journal Reverse(string id, Release older) =>
+        this with
+        {
+            Id = id,
+            UpgradeId = Id,
+            Source = Target,
+            Target = older with { Label = Source.Label },
+            IsForward = false,
+            Step = Step.Copying,
+        };
+
+    /// <summary>Undoes <see cref="Reverse"/>.</summary>
+    public Journal ResumeFollowing() =>
+        this with
+        {
+            Id = UpgradeId!,
+            UpgradeId = null,
+            Source = Target,
+            Target = Source,
+            IsForward = true,
+            Step = Step.Following,
+        };
+}

@@ -1,0 +1,35 @@
+using System.Text.Json.Serialization;
+
+namespace VersionManager.Compose.Plans;
+
+/// <summary>What an image has.</summary>
+/// <param name="Major">PostgreSQL's major version.</param>
+/// <param name="Libraries">The C library and ICU, which decide how text sorts.</param>
+/// <param name="Bin">The folder of PostgreSQL's programs.</param>
+/// <param name="User">The id of the user that the server runs as.</param>
+/// <param name="Group">The id of its group.</param>
+internal sealed record ImageFacts(int Major, string Libraries, string Bin, uint User, uint Group)
+{
+    /// <summary>The supplementary groups of the user postgres.</summary>
+    public uint[] OtherGroups { get; set; } = [];
+}
+
+/// <summary>One version of the database service.</summary>
+/// <param name="Image">The image's name, for messages.</param>
+/// <param name="ImageId">The image, even if its name has been given to another.</param>
+/// <param name="Facts">What the image has.</param>
+/// <param name="Mount">Where the service's container has the volume.</param>
+/// <param name="Place">The path of the data directory inside the volume; empty for the volume itself.</param>
+/// <param name="Arguments">The arguments of postgres.</param>
+internal sealed record Release(string Image, string ImageId, ImageFacts Facts, string Mount, string Place, string[] Arguments)
+{
+    /// <summary>Tells the two versions of an upgrade apart, in messages and as a folder's name.</summary>
+    public string Label { get; init; } = $"{Facts.Major}";
+
+    /// <summary>The service's PGDATA.</summary>
+    [JsonIgnore]
+    public string Data => Path.Join(Mount, Place);
+
+    /// <summary>Whether either can run the other's data directory as it is.</summary>
+    public bool IsCompatible(Release other) => (Facts.Major, Facts.Libraries) == (other.Facts.Major, other.Facts.Libraries);
+}

@@ -1,4 +1,0 @@
-namespace VersionManager.Recipes.Hooks;
-
-/// <summary>A failure whose message is written for the operator.</summary>
-internal class HookException(string message, Exception? cause = null) : Exception(message, cause);
