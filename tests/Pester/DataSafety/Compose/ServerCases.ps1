@@ -72,7 +72,8 @@ It 'refuses the cases that the recipe refuses' {
 It 'gives clients the same data in <Tag>' -ForEach @{ Tag = '18' }, @{ Tag = '15' } {
     if ($Tag -eq '18') { Assert-Same setup } else { Wait-Follower }
     Write-Cases $Tag
-    Start-Suspended Copied 'upgrade --yes db'
+    # The case changed-stemming stores lexemes.
+    Start-Suspended Copied 'upgrade --yes --accept StoredLexemes db'
     Assert-Same during
 
     Resume-Suspended | Should -Match "(?s)db runs postgres:$Tag.*\n0$"
