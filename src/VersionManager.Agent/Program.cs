@@ -1,4 +1,5 @@
-using VersionManager.Guests.Agent;
+using VersionManager.Agent;
+using VersionManager.Guests.Protocol;
 
 const string Usage = """
     Usage: vmproxy register PORT...      Registers managed ports, such as tcp/7000.

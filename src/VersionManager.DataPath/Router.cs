@@ -295,7 +295,6 @@ public sealed class Router : IAsyncDisposable
         if (_ip6 is null)
             await RemoveIp6RulesAsync(cancellation);
         await ApplyAsync(initial, cancellation);
-        LegacyTranslations.Delete(_options.NodeAddress, initial);
         _sets.Start();
         _offload?.Start();
         AskOlder();

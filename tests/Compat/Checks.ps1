@@ -45,7 +45,7 @@ function Assert-AgentUsable {
         if (-not (Get-VmLog @redis)) { throw "The log of Redis on $node is empty." }
         # An agent may be too old for input, but must not drop it.
         $echo = Invoke-VmGuest @redis -Command cat -InputLine hello -ErrorAction SilentlyContinue -ErrorVariable refused
-        if ($echo -ne 'hello' -and "$refused" -notlike '*cannot pass input*') { throw "$node lost a command's input. $refused" }
+        if ($echo -ne 'hello' -and "$refused" -notlike '*Restart-AppVersion*') { throw "$node lost a command's input. $refused" }
     }
     foreach ($migration in $Run.VmNodes | Start-StateMigration notes -To '2.0' -Wait) {
         if ("$($migration.State)" -ne 'Succeeded') { throw "The migration on $($migration.Node) failed: $($migration.Reason)" }

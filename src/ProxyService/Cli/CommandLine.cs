@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Net.Sockets;
 using System.Text;
 using VersionManager.Contracts;
-using VersionManager.Guests.Agent;
 using VersionManager.Guests.Launch;
+using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Metrics;
@@ -33,10 +33,6 @@ internal static class CommandLine
                 return await Guard.RunAsync(() => SyncShellCommand.RunAsync(rest));
             case ["connect", "--socket", string socket]:
                 return await Guard.RunAsync(() => ConnectAsync(socket, CancellationToken.None));
-            // An earlier daemon that still runs after this file replaced its own mounts this file into guests as their agent.
-            // User-mode Linux adds its own words to the arguments of the first process.
-            case ["init", ..]:
-                return InitCommand.Run();
             case ["--version"]:
                 Console.WriteLine(DaemonFacts.OwnFullBuild);
                 return 0;

@@ -150,8 +150,6 @@ internal sealed class CommandEndpoints(
             }
             : new GuestCommandOutput
             {
-                // Of an agent of an earlier build, which does not stream.
-                Output = result.Output.Length == 0 ? null : result.Output,
                 ExitStatus = result.ExitCode,
                 TimedOut = result.TimedOut,
                 Warning = inside == key ? WarningIfStale(key) : null,

@@ -8,7 +8,7 @@ internal static class CopyOnlyPlans
 {
     private const string CancelAdvice = "Stop-StateMigration cancels it, and the next switch copies again.";
 
-    /// <summary>Requires that there is something to copy ahead, and that every member can wait.</summary>
+    /// <summary>Requires that there is something to copy ahead, and that the members stay the same.</summary>
     public static void RequirePossible(Version target, TrafficRecord record, MemberSelection selection, string? loss)
     {
         // An exclusion is not decided until the commit, which may be days away.
@@ -25,8 +25,6 @@ internal static class CopyOnlyPlans
         Version newer = record.Active > target ? record.Active : target;
         if (record.Active != target && !record.CutoverVersions.ContainsKey(newer))
             throw Blocked($"{newer} does not use the cutover strategy, so it has no pre-copy.", "Switch without -CopyOnly.");
-        if (selection.Find(member => !member.SupportsCopyOnly) is { } old)
-            throw Blocked($"The daemon on {old} does not support -CopyOnly.", "Upgrade it with Install-VmNode.");
     }
 
     /// <summary>Returns the pending copy-only cutover, if this node can continue it for the request.</summary>

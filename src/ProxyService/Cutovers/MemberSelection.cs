@@ -24,8 +24,6 @@ internal sealed record MemberSelection(IReadOnlyDictionary<string, PeerTraffic> 
         if (excluded.Contains(self))
             throw Blocked($"{self} is excluded, so it cannot coordinate a cutover.", "Send the request to another member.");
         PeerResponse[] remaining = [.. survey.Where(response => !excluded.Contains(response.Address))];
-        if (Names(remaining, response => response.IsTooOld) is { } old)
-            throw Blocked($"The daemon on {old} does not support cutovers.", "Upgrade it with Install-VmNode.");
         if (Names(remaining, response => response.Traffic is null) is { } silent)
             throw Blocked(
                 $"Unreachable: {silent}. All members must switch together.",

@@ -149,7 +149,7 @@ internal static class DaemonServices
     {
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<DataFolderGuard>(provider, parts));
         services.AddHostedService<SharedState>();
-        services.AddSingleton<IVersionPortStore, VersionPortStore>().AddSingleton<LostState>();
+        services.AddSingleton<IVersionPortStore, VersionPortStore>().AddSingleton<LostState>().AddSingleton<StateConversion>();
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<Recovery>(provider, parts.RecoverGuests));
         services.AddHostedService<EventWriter>().AddHostedService<NodeEvents>();
         services.AddHostedService<DissentEvents>().AddHostedService<RolloutEvents>();

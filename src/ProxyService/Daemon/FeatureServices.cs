@@ -31,6 +31,7 @@ using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Shadows;
 using VersionManager.ProxyService.Signing;
+using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Tracing;
 using VersionManager.ProxyService.Traffic;
@@ -131,6 +132,7 @@ internal static class FeatureServices
             .AddWith<HostPaths>(parts.RunFolder)
             .AddWith<SocketLinks>(parts.RunFolder)
             .AddWith<DataLinks>(parts.RunFolder)
+            .AddWith<InstallProbation>(parts.RunFolder)
             .AddSingleton<DataPathMover>()
             .AddSingleton<DataPaths>()
             .AddSingleton<FolderGrants>()

@@ -33,19 +33,6 @@ internal sealed class LostState(
             RebuildPorts();
         if (upgrades.IsLost)
             RebuildUpgrades();
-        RebuildServedMarks();
-    }
-
-    /// <summary>904ad65 did not record that a version has served, which protects its release from being replaced.</summary>
-    private void RebuildServedMarks()
-    {
-        foreach (ReleaseKey key in releases.All.Keys)
-        {
-            VersionState state = versions.View.StateOf(key);
-            // After a rollback, the successful upgrade may be that of an earlier release of the version.
-            if (state.ShallRun || (state.Mark is null && upgrades.Find(key) is { Info.State: UpgradeState.Succeeded }))
-                releases.SetServed(key);
-        }
     }
 
     /// <summary>The versions that have a guest should run. The default is the highest one whose upgrade, and so its migration,

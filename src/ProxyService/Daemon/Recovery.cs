@@ -14,7 +14,8 @@ internal sealed class Recovery(
     VersionTable versions,
     HandoverRunner handovers,
     AddressFilters filters,
-    LostState lost
+    LostState lost,
+    StateConversion conversion
 ) : IHostedService
 {
     /// <inheritdoc/>
@@ -22,6 +23,7 @@ internal sealed class Recovery(
     {
         await recoverGuests(cancellationToken);
         lost.Rebuild();
+        conversion.Run();
         foreach (string application in versions.View.Traffic.Keys)
             versions.Apply(application, new TrafficEvent.DaemonStarted());
         var running = guests

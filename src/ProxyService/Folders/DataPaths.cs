@@ -25,7 +25,8 @@ internal sealed class DataPaths(
     FolderGrants grants,
     DataFolder folder,
     VersionTable versions,
-    ReleaseStore store
+    ReleaseStore store,
+    InstallProbation probation
 )
 {
     public static readonly Rule StaleFilesOnHost = Rule.Warning(
@@ -44,6 +45,9 @@ internal sealed class DataPaths(
     /// <summary>Updates an application's paths, unless clients wait for a cutover: renames would lengthen the pause.</summary>
     public void Apply(string application)
     {
+        // A daemon before 0.6.0 would not find the renamed folders.
+        if (probation.IsRunning)
+            return;
         lock (_lock)
         {
             TrafficRecord traffic = versions.View.TrafficOf(application);

@@ -4,6 +4,7 @@ using VersionManager.Hosting;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Reconciling;
+using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
@@ -21,6 +22,7 @@ internal sealed class ImportKeeper(
     HandoverTable table,
     VersionTable versions,
     IGuestHost guests,
+    InstallProbation probation,
     TimeProvider clock,
     ILogger<ImportKeeper> log
 ) : SupervisedLoop(clock)
@@ -49,13 +51,14 @@ internal sealed class ImportKeeper(
     /// <inheritdoc/>
     protected override async Task TurnAsync(CancellationToken stoppingToken)
     {
-        TimeSpan interval = Interval;
+        bool isOnProbation = probation.IsRunning;
+        TimeSpan interval = isOnProbation ? JobInterval : Interval;
         // While a unit is stopped, an operator may be restoring into its data path.
         foreach (ImportOrigin origin in table.Origins.Where(origin => !stopped.Contains(origin.Application)))
             paths.Apply(origin.Application);
         await filters.ApplyAsync(stoppingToken);
-        // Asking systemd would lengthen a pause.
-        foreach (ImportOrigin origin in table.Origins.Where(origin => IsIdle(origin.Application)))
+        // Asking systemd would lengthen a pause, and a daemon before 0.6.0 could not give a unit back.
+        foreach (ImportOrigin origin in table.Origins.Where(origin => !isOnProbation && IsIdle(origin.Application)))
         {
             if (!await units.ApplyAsync(origin.Application, origin.Plan, stoppingToken))
                 interval = JobInterval;

@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
-using VersionManager.Guests.Agent;
 using VersionManager.Guests.Model;
+using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Files;
 
 namespace VersionManager.ProxyService.Hosting;
@@ -69,7 +69,7 @@ internal static partial class HookOutput
         [
             .. result
                 .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-                .Where(line => OutputTail.ParseProgress(line) is null && ClientLines.Parse(line) is null),
+                .Where(line => CommandOutput.ParseProgress(line) is null && ClientLines.Parse(line) is null),
         ];
 
     private static PlanFact? ParseFact(string line) =>

@@ -1,7 +1,7 @@
 using System.Text;
 using VersionManager.Contracts.Control;
-using VersionManager.Guests.Agent;
 using VersionManager.Guests.Model;
+using VersionManager.Guests.Protocol;
 
 namespace VersionManager.ProxyService.Settings;
 
@@ -18,7 +18,7 @@ internal sealed class RedactedCommand(GuestCommand command, Func<Redactor> redac
     {
         CommandResult result = await run(command with { Progress = Report, Output = part => PassAsync(part, isFinal: false) });
         await PassAsync(new GuestCommandOutput { Output = "", Error = "" }, isFinal: true);
-        bool isTruncated = result.Output.Length >= OutputTail.Limit;
+        bool isTruncated = result.Output.Length >= CommandOutput.Limit;
         return result with { Output = isTruncated ? redactor().RedactTail(result.Output) : redactor().Redact(result.Output) };
     }
 

@@ -28,7 +28,7 @@ internal sealed record PeerTraffic(
     FollowLag? Lag = null
 )
 {
-    /// <summary>Whether its daemon can take part in a copy-only cutover.</summary>
+    /// <summary>Always true. A leader of 0.6.0 refuses a copy-only cutover without it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SupportsCopyOnly { get; init; }
 

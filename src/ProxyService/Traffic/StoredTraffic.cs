@@ -21,11 +21,12 @@ internal sealed record StoredTraffic(
 {
     /// <summary>Whether a record has anything to store here.</summary>
     public static bool IsNeeded(TrafficRecord record) =>
-        RestrictsClients(record) || record.Generation > 0 || record.Cluster.Members.Count > 0;
-
-    /// <summary>Whether a daemon that ignored these fields could send clients to the wrong version.</summary>
-    public static bool RestrictsClients(TrafficRecord record) =>
-        record.IsExclusive || record.IsSingle || record.Rollout is not null || !record.Stale.IsEmpty;
+        record.IsExclusive
+        || record.IsSingle
+        || record.Rollout is not null
+        || !record.Stale.IsEmpty
+        || record.Generation > 0
+        || record.Cluster.Members.Count > 0;
 
     public static StoredTraffic Of(TrafficRecord record) =>
         new(
@@ -59,9 +60,6 @@ internal sealed record StoredTraffic(
             SingleVersions = [.. SingleVersions ?? []],
             Rollout = Rollout,
             Demoted = Demoted,
-            Previous = [.. Previous ?? GuessPrevious()],
+            Previous = [.. Previous ?? []],
         };
-
-    // 0.2.0 stored only the last cutover. Its source was active, whatever the outcome.
-    private IEnumerable<Version> GuessPrevious() => Stale.Order().OrderBy(version => version == Last?.Cutover.From);
 }

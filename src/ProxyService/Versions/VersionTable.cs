@@ -44,6 +44,16 @@ internal sealed class VersionTable : IReleaseVerdicts
     /// <summary>A snapshot of the table.</summary>
     public VersionView View => _feed.Value;
 
+    /// <summary>Replaces an earlier release's file, as soon as the disk accepts it.</summary>
+    public void SaveIfOutdated()
+    {
+        lock (_lock)
+        {
+            if (_file.IsOutdated)
+                _file.SaveSoon(View);
+        }
+    }
+
     /// <summary>Waits until the table satisfies a condition.</summary>
     public Task<VersionView> WaitAsync(Func<VersionView, bool> condition, CancellationToken cancellation) =>
         _feed.WaitAsync(condition, cancellation);

@@ -13,27 +13,21 @@ namespace VersionManager.ProxyService.Versions;
 internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
 {
     private const string Name = "versions.json";
-    private const int Format = 3;
 
-    // Written while no application uses cutovers, so that the previous daemon can still be installed.
-    private const int FormatWithoutCutovers = 2;
+    public const int Format = 3;
 
     private readonly RepeatingFile<VersionsState> _file = folder.Open(Name, VersionsJson.Default.VersionsState, Format, clock);
 
     /// <summary>Whether the file was damaged.</summary>
     public bool IsLost => _file.IsLost;
 
+    /// <summary>Whether <see cref="Load"/> found an earlier release's file, which it converted only in memory.</summary>
+    public bool IsOutdated { get; private set; }
+
     /// <summary>Reads the file, in any format; no version counts as running yet.</summary>
     /// <exception cref="NewerStateException">A newer daemon wrote the file.</exception>
     public VersionView Load() =>
-        _file.Load(file =>
-            new StateFile<FileFormat>(file.Path, VersionsJson.Default.FileFormat, Format).Load()?.Format switch
-            {
-                null => null,
-                1 => View(FirstVersionsState.Load(file.Path)),
-                _ => View(file.Load()!),
-            }
-        )
+        _file.Load(Read)
         ?? new VersionView(
             ImmutableDictionary<ReleaseKey, VersionState>.Empty,
             ImmutableDictionary.Create<string, TrafficRecord>(StringComparer.Ordinal),
@@ -47,6 +41,15 @@ internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
     /// <summary>Writes a view as soon as the disk accepts it.</summary>
     public void SaveSoon(VersionView view) => _file.SaveSoon(StateOf(view));
 
+    private VersionView? Read(StateFile<VersionsState> file)
+    {
+        if (VersionsConversion.Read(file) is not { } stored)
+            return null;
+        VersionView view = View(VersionsConversion.Complete(stored));
+        IsOutdated = stored.Format < Format;
+        return view;
+    }
+
     private static VersionView View(VersionsState state) =>
         new(
             state.Versions.ToImmutableDictionary(
@@ -59,11 +62,8 @@ internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
 
     private static ImmutableDictionary<string, TrafficRecord> TrafficOf(VersionsState state)
     {
-        ILookup<string, Version> inSync = (state.HaveWrites ?? CurrentOf(state)).ToLookup(
-            key => key.Application,
-            key => key.Version
-        );
-        IReadOnlyDictionary<string, Version> agreed = state.Agreed ?? state.Defaults;
+        ILookup<string, Version> inSync = state.HaveWrites!.ToLookup(key => key.Application, key => key.Version);
+        IReadOnlyDictionary<string, Version> agreed = state.Agreed!;
         HashSet<string> applications =
         [
             .. state.Defaults.Keys,
@@ -83,17 +83,9 @@ internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
         );
     }
 
-    // Earlier daemons took a version for one that has all writes when it was not newer than the default.
-    private static IEnumerable<ReleaseKey> CurrentOf(VersionsState state) =>
-        state
-            .Versions.Where(version =>
-                version.State.ShallRun && version.Version <= state.Defaults.GetValueOrDefault(version.Application)
-            )
-            .Select(version => new ReleaseKey(version.Application, version.Version));
-
     private static VersionsState StateOf(VersionView view) =>
         new(
-            view.Traffic.Values.Any(StoredTraffic.RestrictsClients) ? Format : FormatWithoutCutovers,
+            Format,
             [
                 .. view
                     .States.OrderBy(version => version.Key.Application, StringComparer.Ordinal)
@@ -121,15 +113,12 @@ internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
             .ToDictionary(entry => entry.Key, entry => entry.Value!);
 }
 
-/// <summary>The format of a file.</summary>
-internal sealed record FileFormat(int Format) : IVersionedState;
-
 /// <summary>The content of the file.</summary>
-/// <param name="Format">The format, 2 or 3.</param>
+/// <param name="Format">The file's format.</param>
 /// <param name="Versions">The states of versions.</param>
 /// <param name="Defaults">The default version of each application.</param>
-/// <param name="Agreed">The agreed version of each application; absent where an earlier daemon wrote the file.</param>
-/// <param name="HaveWrites">See <see cref="TrafficRecord.InSync"/>; absent as well.</param>
+/// <param name="Agreed">The agreed version of each application; <see cref="VersionsConversion"/> adds it where absent.</param>
+/// <param name="HaveWrites">See <see cref="TrafficRecord.InSync"/>; likewise.</param>
 /// <param name="Traffic">The other fields of the traffic records that have any.</param>
 internal sealed record VersionsState(
     int Format,

@@ -29,9 +29,9 @@ public static class PrivateAddress
     /// <summary>The range of a host's private addresses. It never contains the host's own address.</summary>
     public static IPNetwork RangeOf(IPAddress host) => Shared.Contains(host) ? Alternate : Shared;
 
-    /// <summary>The address that daemons of version 0.1.0 gave a slot, whatever the host's address. Hardware addresses are
-    /// derived from it, so that the guests of such a daemon stay reachable.</summary>
-    public static IPAddress LegacyOf(IPAddress host, int slot) => In(Shared, host, slot);
+    /// <summary>The address from which a slot's hardware addresses are derived. It must not change: running guests know
+    /// them.</summary>
+    public static IPAddress HardwareBaseOf(IPAddress host, int slot) => In(Shared, host, slot);
 
     /// <summary>Every private address of a host's guests.</summary>
     /// <exception cref="ArgumentException">As for <see cref="Of"/>.</exception>

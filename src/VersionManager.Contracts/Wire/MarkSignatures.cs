@@ -4,7 +4,7 @@ using VersionManager.Contracts.Signing;
 
 namespace VersionManager.Contracts.Wire;
 
-/// <summary>The signatures that follow the marks of a <see cref="MarkMessage"/>, from format 6 on.</summary>
+/// <summary>The signatures that follow the marks of a <see cref="MarkMessage"/>.</summary>
 /// <remarks>Each has the index of its mark (2 bytes), the signed flags (1), its length (2) and its text. Indexes descend, so
 /// that the oldest versions lose their signatures if not all fit.</remarks>
 internal static class MarkSignatures

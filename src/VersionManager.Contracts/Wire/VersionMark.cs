@@ -20,7 +20,7 @@ namespace VersionManager.Contracts.Wire;
 public sealed record VersionMark(ulong Version, bool RemoveState, DateTimeOffset Since, string? Reason, int Turn = 0)
 {
     /// <summary>Whether an operator ended the application's last version with it: no node keeps the version for want of
-    /// another. Known from format 4 of <see cref="MarkMessage"/> on, and not in the digest.</summary>
+    /// another. It is not in the digest.</summary>
     public bool EndsApplication { get; init; }
 
     /// <summary>An operator's signature for this turn; null for none. Known from format 6 on, and not in the digest.</summary>

@@ -86,7 +86,6 @@ public static class GuestApi
             Application = guest.Spec.Manifest.Application,
             Version = guest.Version,
             HostName = Environment.MachineName,
-            Agent = guest.Spec.Manifest.Root is null ? null : AgentProgram.CommandLine(guest.Spec.Manifest),
             Path = guest.Spec.Manifest.Path,
             WorkingFolder = guest.Spec.Manifest.WorkingFolder,
             // Anywhere else on the host's root, a typing error would start the application in an empty folder in memory.

@@ -211,7 +211,7 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
         + string.Join(
             ':',
             Contracts
-                .PrivateAddress.LegacyOf(Network.Address, Slot)
+                .PrivateAddress.HardwareBaseOf(Network.Address, Slot)
                 .GetAddressBytes()
                 .Select(b => b.ToString("x2", CultureInfo.InvariantCulture))
         );

@@ -14,9 +14,6 @@ internal sealed record AgentSpec
     /// <summary>The host's name, which is the guest's too.</summary>
     public required string HostName { get; init; }
 
-    /// <summary>How an older agent runs its own program; null where that is the agent's path.</summary>
-    public IReadOnlyList<string>? Agent { get; init; }
-
     /// <summary>The release tree.</summary>
     public required string Path { get; init; }
 

@@ -36,7 +36,22 @@ internal sealed class GuestRecovery(
                         + "It was left running. Restore state/guests.json or stop its application, then start the daemon again."
                 );
         }
+        foreach (Guest guest in table.Guests)
+            guest.HasFirstAgent = HasFirstAgent(guest.Folders);
         return [.. GuestFolders.Find(options).ExceptBy(table.Guests.Select(guest => guest.Slot), folders => folders.Slot)];
+    }
+
+    private static bool HasFirstAgent(GuestFolders folders)
+    {
+        try
+        {
+            return StoredPlan.Read(Path.Combine(folders.Bundle, "plan.json")).HasFirstAgent;
+        }
+        catch (Exception error) when (error is IOException or JsonException)
+        {
+            // A guest that has exited has no plan.
+            return false;
+        }
     }
 
     /// <returns>Null on success, otherwise why the record cannot be rebuilt.</returns>

@@ -26,6 +26,9 @@ internal sealed record StoredPlan(
     /// <summary>Whether the guest was started with IPv6.</summary>
     public bool HasIp6 => ForgetFlowsOf is { ValueKind: JsonValueKind.Array } addresses && addresses.GetArrayLength() > 1;
 
+    /// <summary>See <see cref="Registry.Guest.HasFirstAgent"/>.</summary>
+    public bool HasFirstAgent => ForgetFlowsOf is { ValueKind: JsonValueKind.String };
+
     /// <summary>Reads a <c>plan.json</c>.</summary>
     public static StoredPlan Read(string path) => StoredJson.Read(File.ReadAllBytes(path), StoredPlanJson.Default.StoredPlan);
 

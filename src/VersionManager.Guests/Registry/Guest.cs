@@ -47,6 +47,9 @@ public sealed class Guest
     /// <summary>Why the guest failed; null where it did not.</summary>
     public string? Reason => Record.Reason;
 
+    /// <summary>Whether the agent is that of 904ad65, which silently drops a command's input and does not stream.</summary>
+    internal bool HasFirstAgent { get; set; }
+
     /// <summary>Which files of the host its new state folder hides; null for none. It is not stored.</summary>
     public string? HiddenDataWarning { get; internal set; }
 

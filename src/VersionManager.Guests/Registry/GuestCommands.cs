@@ -33,15 +33,11 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
     /// <inheritdoc cref="GuestManager.RunAsync"/>
     public async Task<CommandResult> RunAsync(Guest guest, GuestCommand command, CancellationToken cancellation)
     {
-        if (command.Input is { Length: > 0 })
-            await RequireInputAsync(guest, cancellation);
+        if (guest.HasFirstAgent && (command.Streams || command.Input is { Length: > 0 }))
+            throw AgentTooOld(guest);
         CommandResult result = await SendAsync(guest, command, command.Timeout + options.StepTimeout, "answer", cancellation);
-        if (command.Attached is not null && result.Error?.Contains(GuestCommand.NoProgram, StringComparison.Ordinal) == true)
-            throw new GuestException(
-                ProblemCode.InvalidRequest,
-                $"The guest of {guest.Application} {guest.Version} was started by an earlier daemon and can pass only text, "
-                    + "so the command was not run. Install-VmNode does not restart guests: use Restart-AppVersion."
-            );
+        if (result.Error?.Contains(GuestCommand.NoProgram, StringComparison.Ordinal) == true)
+            throw AgentTooOld(guest);
         return result.Error is null ? result : throw new GuestException(ProblemCode.HookFailed, result.Error);
     }
 
@@ -81,22 +77,10 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
         await guest.Ended.WaitAsync(KillTimeout, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    // A guest keeps its agent when the daemon is upgraded, and the agent of 904ad65 would silently run the command without its
-    // input. It does not stream either, which shows in a result that has output.
-    private async Task RequireInputAsync(Guest guest, CancellationToken cancellation)
-    {
-        // That release had no guests with their own root, where echo may be missing.
-        if (guest.Spec.Manifest.Root is not null)
-            return;
-        var line = new GuestCommandLine(["/bin/echo", "probe"], options.StepTimeout.TotalSeconds);
-        CommandResult result = await RunAsync(guest, GuestCommand.Stream(line, _ => Task.CompletedTask), cancellation);
-        if (result.Output.Length > 0)
-        {
-            throw new GuestException(
-                ProblemCode.InvalidRequest,
-                $"The guest of {guest.Application} {guest.Version} was started by an earlier daemon and cannot pass input to a "
-                    + "command. Install-VmNode does not restart guests: use Remove-VmGuest and New-VmGuest, or omit the input."
-            );
-        }
-    }
+    private static GuestException AgentTooOld(Guest guest) =>
+        new(
+            ProblemCode.InvalidRequest,
+            $"The guest of {guest.Application} {guest.Version} was started by a daemon before 0.6.0, "
+                + "and cannot run this command. Run Restart-AppVersion."
+        );
 }

@@ -38,13 +38,7 @@ internal sealed record GuestRecord
 /// <summary>The guests of a node, as they are kept in <c>state/guests.json</c>.</summary>
 internal sealed record GuestRecords : IVersionedState
 {
-    // Earlier daemons refuse it. They could not keep the host's clients from an inactive version.
     public const int CurrentFormat = 3;
-
-    // 0.1.0 refuses it. It would take a shadow for the real version.
-    public const int FormatWithShadows = 2;
-
-    public const int FormatWithoutShadows = 1;
 
     public required int Format { get; init; }
 
@@ -53,14 +47,6 @@ internal sealed record GuestRecords : IVersionedState
     public required int LastSlot { get; init; }
 
     public required IReadOnlyList<GuestRecord> Guests { get; init; }
-
-    /// <summary>The oldest format whose daemons can manage these guests.</summary>
-    public static int FormatFor(IReadOnlyList<GuestSpec> guests)
-    {
-        if (guests.Any(guest => guest.UsesHostListeners || guest.IsOneOff))
-            return CurrentFormat;
-        return guests.Any(guest => guest.Shadow is not null) ? FormatWithShadows : FormatWithoutShadows;
-    }
 }
 
 /// <summary>How the file is written.</summary>

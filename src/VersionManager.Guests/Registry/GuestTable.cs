@@ -238,7 +238,7 @@ internal sealed class GuestTable
     private static GuestRecords Records(IReadOnlyList<Guest> guests, int lastSlot) =>
         new()
         {
-            Format = GuestRecords.FormatFor([.. guests.Select(guest => guest.Spec)]),
+            Format = GuestRecords.CurrentFormat,
             LastSlot = lastSlot,
             Guests = [.. guests.Select(guest => guest.Record)],
         };

@@ -182,6 +182,5 @@ Describe 'A shadow with a peer' -Tag Integration {
         Invoke-InGuest 2.0 'ls /data' | Should -Be 'asked', 'copied', 'version'
         Get-ClientResponse "tcp/${here}:7300" | Should -Be '2.0'
         Invoke-Host $hosts[0] 'cd /var/lib/vmproxy/guests; echo shop*' | Should -Be 'shop'
-        (Invoke-Host $hosts[0] 'cat /var/lib/vmproxy/state/guests.json' | ConvertFrom-Json).format | Should -Be 1
     }
 }

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
-using VersionManager.Contracts.Wire;
-using VersionManager.ProxyService.Daemon;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -249,18 +247,6 @@ public sealed class ClusterTests : IAsyncLifetime
         await reached.Task.WaitAsync(NodeHarness.Patience, NodeHarness.Cancellation);
         _nodes[0].Clock.Advance(TimeSpan.FromMinutes(6));
         Assert.Equal("10.0.0.1 did not finish its checks.", (await planning).Title);
-    }
-
-    [Fact]
-    public async Task Member_WithAnOlderDaemon_BlocksBeforeAnythingChanges()
-    {
-        _peers.Join(_nodes[2].Address, new PeerPurposes { Handlers = { [MarkMessage.Purpose] = _nodes[2].DataPath.Streams } });
-        Assert.Contains(
-            "10.0.0.3 does not support",
-            (await _nodes[0].RefusalAsync("POST", SwitchPath, To(Two))).Title,
-            StringComparison.Ordinal
-        );
-        Assert.All(_nodes, node => Assert.Null(node.Traffic().Cutover));
     }
 
     [Fact]

@@ -3,8 +3,6 @@ using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
-using VersionManager.ProxyService.Cutovers;
-using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -152,16 +150,6 @@ public sealed class CopyOnlyTests : IAsyncLifetime
         await AssertRefusedAsync(SwitchPath, To(One), ProblemCode.CutoverInProgress);
         await AssertRefusedAsync(SwitchPath, To(Two, Skip), ProblemCode.CutoverBlocked);
         Assert.True(Shown.IsWaiting);
-    }
-
-    [Fact]
-    public void RequirePossible_MemberHasAnOlderDaemon_NamesIt()
-    {
-        PeerTraffic older = _node.Get<RecordExchange>().Own("db") with { SupportsCopyOnly = false };
-        var selection = new MemberSelection(new Dictionary<string, PeerTraffic> { ["10.0.0.2"] = older }, []);
-        TrafficRecord record = _node.Get<VersionTable>().View.TrafficOf("db");
-        var error = Assert.Throws<RefusalException>(() => CopyOnlyPlans.RequirePossible(Two.Version, record, selection, null));
-        Assert.Equal("The daemon on 10.0.0.2 does not support -CopyOnly.", error.Title);
     }
 
     private static bool IsCleanup(IReadOnlyDictionary<string, string> run) =>

@@ -120,18 +120,4 @@ public sealed class StaleVersionTests
         await next.SwitchAsync(Two, "\"acceptDataLoss\":true");
         Assert.Equal(Two.Version, next.Open());
     }
-
-    [Fact]
-    public async Task StateFile_LocksOutOlderDaemons_OnlyWhileCutoversAreInUse()
-    {
-        await using NodeHarness node = await NodeHarness.StartAsync();
-        await node.RunAsync(Release(One, WithoutStrategy));
-        await node.RunAsync(Release(Two));
-        Assert.Contains("\"format\": 3", await ReadAsync(), StringComparison.Ordinal);
-        await node.SendAsync("POST", "/v1/versions/db/rollback", To(Two));
-        await node.UntilAsync(() => node.Version(Two)!.State == AppVersionState.Withdrawn);
-        Assert.Contains("\"format\": 2", await ReadAsync(), StringComparison.Ordinal);
-
-        Task<string> ReadAsync() => File.ReadAllTextAsync(node.Data.File("versions.json"), NodeHarness.Cancellation);
-    }
 }

@@ -43,7 +43,7 @@ public sealed class MarkFloodTests
         marks.Merge(Honest, "router", Message([One.Key.Version]));
         await node.UntilAsync(() => node.Version(One.Key)?.State == Contracts.Control.AppVersionState.Obsolete);
         // What is told to others still fits into a message.
-        Assert.NotEmpty(marks.Of("router", MarkMessage.LatestFormat).Write());
+        Assert.NotEmpty(marks.Of("router").Write());
     }
 
     private static async Task<NodeHarness> StartAsync()

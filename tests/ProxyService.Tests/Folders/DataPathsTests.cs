@@ -6,6 +6,7 @@ using VersionManager.Guests.Registry;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Tests.Cutovers;
 using VersionManager.ProxyService.Tests.Fakes;
 using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
@@ -85,6 +86,25 @@ public sealed class DataPathsTests : IAsyncLifetime
         Assert.Equal(new StateFolder(0, Home, IsLinked: false, IsOperators: false), Later.Find(0));
         Assert.Equal("2.0", File.ReadAllText(Home + "/dump.rdb"));
         Assert.Empty(Paths.Warnings);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Apply_WhileTheInstallerMayRejectTheDaemon_RenamesOnlyAfterwards(bool isAccepted)
+    {
+        DirectoryInfo backup = Directory.CreateDirectory(_node.Get<InstallProbation>().Backup);
+        await _node.SwitchAsync(Two);
+        Paths.Apply("db");
+        Assert.Equal(["db: 1.0"], Contents());
+
+        if (isAccepted)
+            backup.Delete();
+        else
+            _node.Clock.Advance(TimeSpan.FromMinutes(3));
+        Paths.Apply("db");
+
+        Assert.Equal(["db: 2.0", "db.1.0: 1.0"], Contents());
     }
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class AgentFileTests
     }
 
     [Fact]
-    public async Task Recover_GuestWhoseAgentIsADaemonsFile_AdoptsItAndGivesNewGuestsTheAgent()
+    public async Task Recover_GuestWithAnotherAgent_AdoptsItAndGivesNewGuestsTheAgent()
     {
         const string size = "stat -c %s " + GuestLayout.Agent;
         await using GuestNode node = await GuestNode.StartAsync();
@@ -78,9 +78,8 @@ public sealed class AgentFileTests
         );
         File.WriteAllBytes(Path.Combine(spec.ReleaseTree, "../release.json"), ReleaseManifestWriter.Write(spec.Manifest));
         await node.Guests.StopAsync(await node.RunAsync(spec, Cancellation), TimeSpan.FromSeconds(10), Cancellation);
-        // Up to 0.4.0, the daemon mounted its own file as the agent.
-        File.Delete(AgentFile.PathOf(node.Options));
-        File.CreateSymbolicLink(AgentFile.PathOf(node.Options), DaemonBinary.Path);
+        byte[] earlier = [.. AgentFile.Read(DaemonBinary.Path), 0];
+        File.WriteAllBytes(AgentFile.PathOf(node.Options), earlier);
         Guest before = await node.RunAsync(spec, Cancellation);
         await node.StopDaemonAsync();
         File.Delete(Path.Combine(node.Options.DataFolder, "state", "guests.json"));
@@ -91,7 +90,26 @@ public sealed class AgentFileTests
         Assert.Equal((before.Record.Process, GuestState.Running), (adopted.Record.Process, adopted.State));
         Guest next = await node.RunAsync(node.EchoRelease("2.0", Isolation.Namespace), Cancellation);
         Assert.Equal($"{AgentFile.Read(DaemonBinary.Path).Length}", await node.ShellAsync(next, size));
-        Assert.Equal($"{new FileInfo(DaemonBinary.Path).Length}", await node.ShellAsync(adopted, size));
+        Assert.Equal($"{earlier.Length}", await node.ShellAsync(adopted, size));
+    }
+
+    [Fact]
+    public async Task Run_InAGuestOfTheFirstRelease_RunsHooksAndRefusesInput()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        Guest before = await node.RunAsync(node.EchoRelease("1.0", Isolation.Namespace), Cancellation);
+        await node.StopDaemonAsync();
+        using var files = new StoredFiles("904ad65");
+        File.Copy(files["plan.json"], Path.Combine(before.Folders.Bundle, "plan.json"), overwrite: true);
+        await node.StartDaemonAsync();
+        Guest adopted = Assert.Single(node.Guests.Guests);
+        GuestCommand hook = GuestCommand.Run(["/bin/true"], TimeSpan.FromSeconds(10));
+
+        Assert.True((await node.Guests.RunAsync(adopted, hook, Cancellation)).Succeeded);
+        GuestException error = await Assert.ThrowsAsync<GuestException>(() =>
+            node.Guests.RunAsync(adopted, hook with { Input = "text" }, Cancellation)
+        );
+        Assert.EndsWith("Run Restart-AppVersion.", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using VersionManager.Guests.Agent;
+using VersionManager.Agent;
 using VersionManager.Kernel.Processes;
 
 namespace VersionManager.ProxyService.Tests.Guests;

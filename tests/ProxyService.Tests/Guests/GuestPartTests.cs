@@ -1,6 +1,7 @@
-using VersionManager.Guests.Agent;
+using VersionManager.Agent;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
+using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Users;
 
@@ -105,23 +106,23 @@ public sealed class GuestPartTests : IDisposable
     [Theory]
     [InlineData("progress 0.25", 0.25, null)]
     [InlineData("progress 1 all of it", 1.0, "all of it")]
-    public void OutputTailParseProgress_Progress_IsRead(string line, double fraction, string? words) =>
-        Assert.Equal(new CommandProgress(fraction, words), OutputTail.ParseProgress(line));
+    public void ParseProgress_Progress_IsRead(string line, double fraction, string? words) =>
+        Assert.Equal(new CommandProgress(fraction, words), CommandOutput.ParseProgress(line));
 
     [Theory]
     [InlineData("progress")]
     [InlineData("progress 2")]
     [InlineData("progress -0.5 back")]
     [InlineData("made progress 0.5")]
-    public void OutputTailParseProgress_OtherLines_AreNone(string line) => Assert.Null(OutputTail.ParseProgress(line));
+    public void ParseProgress_OtherLines_AreNone(string line) => Assert.Null(CommandOutput.ParseProgress(line));
 
     [Fact]
     public void OutputTail_MoreThanTheLimit_KeepsTheEnd()
     {
         var tail = new OutputTail(_ => { });
-        for (int i = 0; i < OutputTail.Limit; i++)
+        for (int i = 0; i < CommandOutput.Limit; i++)
             tail.Add("line " + i);
-        Assert.Equal(OutputTail.Limit, tail.ToString().Length);
-        Assert.EndsWith($"line {OutputTail.Limit - 1}\n", tail.ToString(), StringComparison.Ordinal);
+        Assert.Equal(CommandOutput.Limit, tail.ToString().Length);
+        Assert.EndsWith($"line {CommandOutput.Limit - 1}\n", tail.ToString(), StringComparison.Ordinal);
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
@@ -34,7 +33,7 @@ public sealed class ShadowGuestTests
     }
 
     [Fact]
-    public async Task Records_WithAShadow_HaveANewerFormatAndAreRebuiltAsAShadow()
+    public async Task Records_WithAShadow_AreRebuiltAsAShadow()
     {
         await using GuestNode node = await GuestNode.StartAsync();
         string records = Path.Combine(node.Options.DataFolder, "state", "guests.json");
@@ -42,7 +41,6 @@ public sealed class ShadowGuestTests
         File.WriteAllBytes(Path.Combine(spec.ReleaseTree, "../release.json"), ReleaseManifestWriter.Write(spec.Manifest));
         await node.RunAsync(spec, Cancellation);
         await node.StopDaemonAsync();
-        Assert.Equal(2, Format());
 
         File.Delete(records);
         await node.StartDaemonAsync();
@@ -53,9 +51,6 @@ public sealed class ShadowGuestTests
         Assert.DoesNotContain("tcp/5432", found.Spec.Manifest.HostPorts);
         await node.Guests.StopAsync(found, TimeSpan.Zero, Cancellation);
         node.AssertNothingLeft(found.Slot);
-        Assert.Equal(1, Format());
-
-        int Format() => (int)JsonNode.Parse(File.ReadAllText(records))!["format"]!;
     }
 
     private static GuestSpec Release(GuestNode node, string version) =>

@@ -4,7 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using VersionManager.Guests.Agent;
+using VersionManager.Agent;
 using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Sockets;
 using VersionManager.ProxyService.Listeners;

@@ -41,28 +41,4 @@ public sealed class VpnRoutingTests
         const int ofKernel = 3;
         Assert.Equal(ofKernel + rules.Length, a.Namespace.Ip("rule").Trim().Split('\n').Length);
     }
-
-    [Fact]
-    public async Task Client_ThatAnOlderDaemonSentToTheLegacyAddress_ReachesTheAdoptedGuest()
-    {
-        await using var network = new RoutedNetwork();
-        using RoutedNode node = network.Add("a", IPAddress.Parse("100.64.0.11"));
-        await node.AddGuestAsync("1.0", 1);
-        node.Namespace.Ip("route", "add", "100.65.0.10", "dev", "vg1");
-        node.Namespace.Ip("neigh", "add", "100.65.0.10", "lladdr", "02:76:64:41:00:0a", "dev", "vg1");
-        node.Namespace.Nft(
-            "table ip vmproxy { chain old { type nat hook output priority -100; tcp dport 7001 dnat to 100.65.0.10; }; }"
-        );
-        using IDisposable server = node["1.0"].ServeTagged(7001, "1.0");
-        // The client must outlast the router's start, which is slow on a busy machine.
-        node.Namespace.Run("sysctl", "-qw", "net.ipv4.tcp_syn_retries=127");
-        using Socket client = node.Namespace.Tcp();
-        Task connecting = client.ConnectAsync(node.Address, 7001, TestContext.Current.CancellationToken).AsTask();
-
-        await node.Router.DoAsync("start " + node.Table("1.0", "1.0"));
-
-        await Wait.UntilAsync(() => connecting.IsCompleted);
-        await connecting;
-        Assert.EndsWith("after", await client.AskAsync("after"), StringComparison.Ordinal);
-    }
 }

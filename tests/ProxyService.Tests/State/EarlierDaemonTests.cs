@@ -52,7 +52,6 @@ public sealed class EarlierDaemonTests : IDisposable
         await using NodeHarness node = await NodeHarness.StartAsync(_root, new FakeGuestHost());
         Assert.Equal(AppVersionState.Obsolete, node.Version(One)!.State);
         Assert.True(node.Version(Two)!.IsDefault);
-        // The first change writes the new format.
         (HttpStatusCode status, _) = await node.SendAsync("POST", "/v1/versions/router/3.0/stop", """{"obsolete":true}""");
         Assert.Equal(HttpStatusCode.Accepted, status);
 

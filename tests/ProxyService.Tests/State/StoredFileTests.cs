@@ -126,6 +126,7 @@ public sealed class StoredFileTests
         File.WriteAllText(plan, File.ReadAllText(plan).Replace(WellKnown.DataFolder, files.DataFolder, StringComparison.Ordinal));
         GuestSpec spec = StoredPlan.Read(plan).ToSpec(Isolation.Namespace);
         Assert.Equal(table.Guests[1].Spec.Manifest.Start, spec.Manifest.Start);
+        Assert.Equal(release == "904ad65", StoredPlan.Read(plan).HasFirstAgent);
         Assert.Equal((3, 2), (spec.Version.Major, spec.Predecessor!.Version.Major));
     }
 

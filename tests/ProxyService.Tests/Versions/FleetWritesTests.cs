@@ -38,6 +38,6 @@ public sealed class FleetWritesTests : IDisposable
     private void Hear(string application, int nodes)
     {
         for (int i = 0; i < nodes; i++)
-            _fleet.Hear(new IPAddress([10, 0, (byte)(i >> 8), (byte)i]), application, new MarkMessage(1, [], 2) { Written = 1 });
+            _fleet.Hear(new IPAddress([10, 0, (byte)(i >> 8), (byte)i]), application, new MarkMessage(1, []) { Written = 1 });
     }
 }

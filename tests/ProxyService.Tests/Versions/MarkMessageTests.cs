@@ -17,7 +17,7 @@ public sealed class MarkMessageTests
 
     [Theory]
     [InlineData(new byte[] { 1, 2, 3 })]
-    [InlineData(new byte[] { 1, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255 })]
+    [InlineData(new byte[] { 6, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255 })]
     [InlineData(new byte[0])]
     public async Task Peer_ThatSendsNoList_IsIgnored(byte[] bytes)
     {

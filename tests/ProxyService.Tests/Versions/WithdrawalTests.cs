@@ -251,21 +251,6 @@ public sealed class WithdrawalTests
         Assert.Equal(ProblemCode.VersionObsolete, (await a.RefusalAsync("POST", "/v1/releases", Two.Bytes)).Code);
     }
 
-    [Fact]
-    public async Task Exchange_WithADaemonThatKnowsTheFirstFormatOnly_StillCarriesWhatIsForGood()
-    {
-        await using NodeHarness a = await StartAsync("10.0.0.1");
-        await a.RunAsync(Two);
-        await RollBackAsync(a);
-        var old = new FirstFormat();
-        _peers.Join(IPAddress.Parse("10.0.0.9"), old);
-
-        a.DataPath.Observer.MarksDiffer(IPAddress.Parse("10.0.0.9"), "router", 7);
-
-        await a.UntilAsync(() => a.Version(FirstFormat.Known) is { State: AppVersionState.Obsolete });
-        Assert.Equal([6, 5, 4, 3, 2, 1], old.Asked);
-    }
-
     private async Task<NodeHarness> StartAsync(string address)
     {
         NodeHarness node = await NodeHarness.StartAsync(_peers, address);
@@ -309,30 +294,4 @@ public sealed class WithdrawalTests
 
     private static ulong Digest(NodeHarness node) =>
         node.DataPath.Table.Applications.FirstOrDefault(application => application.Name == "router")?.Marks ?? 0;
-
-    /// <summary>An older daemon, before marks could be lifted, which answers only messages of the first format.</summary>
-    private sealed class FirstFormat : IPeerStreamHandler
-    {
-        public static readonly ReleaseKey Known = new("router", new Version(0, 9));
-
-        public List<int> Asked { get; } = [];
-
-        public PeerAnswer Check(PeerRequest request) => StreamStatus.Accepted;
-
-        public async Task HandleAsync(PeerStream stream, PeerRequest request, CancellationToken cancellation)
-        {
-            MarkMessage told = (await MarkStream.ReadAsync(stream, cancellation))!;
-            Asked.Add(told.Format);
-            if (told.Format == 1)
-                await MarkStream.SendAsync(
-                    stream,
-                    new MarkMessage(
-                        VersionCode.None,
-                        [new VersionMark(VersionCode.Encode(Known.Version), false, DateTimeOffset.UnixEpoch, null)],
-                        Format: 1
-                    ),
-                    cancellation
-                );
-        }
-    }
 }

@@ -91,7 +91,8 @@ internal sealed class RunningDaemon
             Versions,
             Get<ProxyService.Handovers.HandoverRunner>(),
             Get<ProxyService.Handovers.AddressFilters>(),
-            Get<LostState>()
+            Get<LostState>(),
+            Get<StateConversion>()
         ).StartAsync(default);
         await StartAsync<Carrying>();
         await StartAsync<EventDispatcher>();

@@ -8,35 +8,11 @@ namespace VersionManager.Contracts.Tests.Wire;
 
 public sealed class MarkMessageTests
 {
-    private static readonly DateTimeOffset Time = DateTimeOffset.FromUnixTimeMilliseconds(0x0102030405);
+    private const string None = "0000000000000000";
+    private const string NoWrites = None + None + None + "0000";
+    private const string OneMark = "06" + None + "0001" + NoWrites;
 
-    [Fact]
-    public void Write_OfTwoMarks_IsTheseBytes()
-    {
-        var marks = new MarkMessage(
-            Code("2.0"),
-            [
-                new VersionMark(Code("1.0"), RemoveState: false, Time, "bad"),
-                new VersionMark(Code("1.1"), RemoveState: true, Time, null),
-            ],
-            Format: 1
-        );
-        Assert.Equal(
-            "01"
-                + "0003000100000000"
-                + "0002"
-                + "0002000100000000"
-                + "00"
-                + "0000000102030405"
-                + "03"
-                + "626164"
-                + "0002000200000000"
-                + "01"
-                + "0000000102030405"
-                + "00",
-            Convert.ToHexString(marks.Write())
-        );
-    }
+    private static readonly DateTimeOffset Time = DateTimeOffset.FromUnixTimeMilliseconds(0x0102030405);
 
     [Fact]
     public void Write_OfEveryKind_IsTheseBytes()
@@ -47,11 +23,13 @@ public sealed class MarkMessageTests
             new(Code("1.1"), RemoveState: false, Time, "slow", Turn: 1),
             new(Code("1.2"), RemoveState: false, Time, null, Turn: 2),
         ];
-        byte[] bytes = new MarkMessage(Code("2.0"), marks, Format: 2).Write();
+        byte[] bytes = new MarkMessage(Code("2.0"), marks).Write();
         Assert.Equal(
-            "02"
+            "06"
                 + "0003000100000000"
                 + "0003"
+                + "000300010000000000030001000000000003000100000000"
+                + "0000"
                 + "0002000100000000"
                 + "01"
                 + "0000000102030405"
@@ -72,7 +50,6 @@ public sealed class MarkMessageTests
             Convert.ToHexString(bytes)
         );
         Assert.Equal(marks, MarkMessage.TryRead(bytes)!.Marks);
-        Assert.Equal(marks[..1], Again(new MarkMessage(Code("2.0"), marks, Format: 1)).Marks);
     }
 
     [Fact]
@@ -86,7 +63,7 @@ public sealed class MarkMessageTests
             Nodes = [IPAddress.Parse("10.0.0.2"), IPAddress.Parse("10.0.0.3")],
         };
         Assert.Equal(
-            "05"
+            "06"
                 + "0003000100000000"
                 + "0001"
                 + "0002000200000000"
@@ -100,34 +77,29 @@ public sealed class MarkMessageTests
                 + "0000000102030405"
                 + "00000000"
                 + "00",
-            Convert.ToHexString((message with { Format = 5 }).Write())
+            Convert.ToHexString(message.Write())
         );
         MarkMessage read = Again(message);
         Assert.Equal((message.Written, message.Complete), (read.Written, read.Complete));
         Assert.Equal(message.Nodes, read.Nodes);
         Assert.Equal(message.Marks, read.Marks);
-        // An earlier daemon agrees with its maximal version, and with no other.
-        read = Again(message with { Format = 2 });
-        Assert.Equal((Code("2.0"), Code("2.0"), 0), (read.Written, read.Complete, read.Nodes.Count));
     }
 
     [Fact]
-    public void Write_OfAMarkThatEndsTheApplication_SaysSoFromTheFourthFormatOn()
+    public void Write_OfAMarkThatEndsTheApplication_SaysSo()
     {
         VersionMark mark = new(Code("1.0"), RemoveState: true, Time, null) { EndsApplication = true };
         Assert.Equal(mark, Assert.Single(Again(new MarkMessage(0, [mark])).Marks));
-        Assert.Equal(mark with { EndsApplication = false }, Assert.Single(Again(new MarkMessage(0, [mark], Format: 3)).Marks));
     }
 
     [Fact]
-    public void Write_OfASignedMark_AppendsTheSignatureFromTheSixthFormatOn()
+    public void Write_OfASignedMark_AppendsTheSignature()
     {
         VersionMark plain = new(Code("1.0"), RemoveState: true, Time, null);
         var message = new MarkMessage(0, [plain, plain with { Signature = new(0, true, true, "sig") }]);
-        string fifth = Convert.ToHexString((message with { Format = 5 }).Write());
-        Assert.Equal("06" + fifth[2..] + "0001" + "03" + "0003" + "736967", Convert.ToHexString(message.Write()));
+        string unsigned = Convert.ToHexString(new MarkMessage(0, [plain, plain]).Write());
+        Assert.Equal(unsigned + "0001" + "03" + "0003" + "736967", Convert.ToHexString(message.Write()));
         Assert.Equal(message.Marks, Again(message).Marks);
-        Assert.Equal([plain, plain], Again(message with { Format = 5 }).Marks);
     }
 
     [Fact]
@@ -154,8 +126,8 @@ public sealed class MarkMessageTests
     [Fact]
     public void Write_OfNothing_IsReadAsNothing()
     {
-        byte[] bytes = new MarkMessage(VersionCode.None, [], Format: 1).Write();
-        Assert.Equal("01" + "0000000000000000" + "0000", Convert.ToHexString(bytes));
+        byte[] bytes = new MarkMessage(VersionCode.None, []).Write();
+        Assert.Equal("06" + None + "0000" + NoWrites, Convert.ToHexString(bytes));
         Assert.Empty(MarkMessage.TryRead(bytes)!.Marks);
     }
 
@@ -192,35 +164,32 @@ public sealed class MarkMessageTests
 
     [Theory]
     [InlineData("")]
-    [InlineData("00" + "0000000000000000" + "0000")]
-    [InlineData("05" + "0000000000000000" + "0000")]
-    [InlineData("04" + "0000000000000000" + "0000")]
-    [InlineData("03" + "0000000000000000" + "0000")]
-    [InlineData("03" + "0000000000000000" + "0000" + "0000000000000001" + "0000000000000000" + "0000")]
-    [InlineData("03" + "0000000000000000" + "0000" + "0000000000000000" + "0000000000000000" + "0001")]
-    [InlineData("03" + "0000000000000000" + "0000" + "0000000000000000" + "0000000000000000" + "FFFF")]
-    [InlineData("02" + "0000000000000000" + "0001" + "0002000100000000" + "00" + "0000000102030405" + "00")]
-    [InlineData("02" + "0000000000000000" + "0001" + "0002000100000000" + "02" + "0000000102030405" + "00000000" + "00")]
-    [InlineData("02" + "0000000000000000" + "0001" + "0002000100000000" + "01" + "0000000102030405" + "00000001" + "00")]
-    [InlineData("02" + "0000000000000000" + "0001" + "0002000100000000" + "00" + "0000000102030405" + "FFFFFFFF" + "00")]
-    [InlineData("01" + "0000000000000001" + "0000")]
-    [InlineData("01" + "0000000000000000" + "0001")]
-    [InlineData("01" + "0000000000000000" + "FFFF")]
-    [InlineData("01" + "0000000000000000" + "0000" + "00")]
-    [InlineData("01" + "0000000000000000" + "0001" + "0000000000000001" + "00" + "0000000102030405" + "00")]
-    [InlineData("01" + "0000000000000000" + "0001" + "0002000100000000" + "02" + "0000000102030405" + "00")]
-    [InlineData("01" + "0000000000000000" + "0001" + "0002000100000000" + "00" + "FFFFFFFFFFFFFFFF" + "00")]
-    [InlineData("01" + "0000000000000000" + "0001" + "0002000100000000" + "00" + "7FFFFFFFFFFFFFFF" + "00")]
-    [InlineData("01" + "0000000000000000" + "0001" + "0002000100000000" + "00" + "0000000102030405" + "01")]
-    [InlineData("01" + "0000000000000000" + "0001" + "0002000100000000" + "00" + "0000000102030405" + "01" + "FF")]
-    [InlineData("01" + "0000000000000000" + "0001" + "0002000100000000" + "00" + "0000000102030405" + "C9")]
+    [InlineData("05" + None + "0000" + NoWrites)]
+    [InlineData("07" + None + "0000" + NoWrites)]
+    [InlineData("06" + None + "0000")]
+    [InlineData("06" + "0000000000000001" + "0000" + NoWrites)]
+    [InlineData("06" + None + "0000" + "0000000000000001" + None + None + "0000")]
+    [InlineData("06" + None + "0000" + None + None + None + "0001")]
+    [InlineData("06" + None + "0000" + None + None + None + "FFFF")]
+    [InlineData("06" + None + "FFFF" + NoWrites)]
+    [InlineData("06" + None + "0000" + NoWrites + "00")]
+    [InlineData(OneMark)]
+    [InlineData(OneMark + "0000000000000001" + "00" + "0000000102030405" + "00000000" + "00")]
+    [InlineData(OneMark + "0002000100000000" + "04" + "0000000102030405" + "00000000" + "00")]
+    [InlineData(OneMark + "0002000100000000" + "01" + "0000000102030405" + "00000001" + "00")]
+    [InlineData(OneMark + "0002000100000000" + "00" + "0000000102030405" + "FFFFFFFF" + "00")]
+    [InlineData(OneMark + "0002000100000000" + "00" + "FFFFFFFFFFFFFFFF" + "00000000" + "00")]
+    [InlineData(OneMark + "0002000100000000" + "00" + "7FFFFFFFFFFFFFFF" + "00000000" + "00")]
+    [InlineData(OneMark + "0002000100000000" + "00" + "0000000102030405" + "00000000" + "01")]
+    [InlineData(OneMark + "0002000100000000" + "00" + "0000000102030405" + "00000000" + "01" + "FF")]
+    [InlineData(OneMark + "0002000100000000" + "00" + "0000000102030405" + "00000000" + "C9")]
     public void TryRead_Malformed_IsNothing(string bytes) => Assert.Null(MarkMessage.TryRead(Convert.FromHexString(bytes)));
 
     [Property]
     public bool TryRead_OfAnyBytes_NeverThrows(byte[] bytes)
     {
         MarkMessage.TryRead(bytes);
-        MarkMessage.TryRead([1, 0, 0, 0, 0, 0, 0, 0, 0, .. bytes]);
+        MarkMessage.TryRead([.. Convert.FromHexString(OneMark), .. bytes]);
         return true;
     }
 

@@ -1,21 +1,13 @@
 using System.Collections.Concurrent;
-using System.Net;
 using VersionManager.DataPath.Peers;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
-using VersionManager.ProxyService.Versions.Marks;
 
 namespace VersionManager.ProxyService.Cutovers.Peers;
 
 /// <summary>Finds the members of a cluster by asking every known node, and the members that those name.</summary>
-internal sealed class MemberSurvey(
-    OwnAddress self,
-    VersionTable versions,
-    RecordExchange exchange,
-    MarkExchange marks,
-    IDataPath path
-)
+internal sealed class MemberSurvey(OwnAddress self, VersionTable versions, RecordExchange exchange, IDataPath path)
 {
     // Nodes that said that they do not have the application. Any other node that does not respond may be a member.
     private readonly ConcurrentDictionary<(string Application, string Address), bool> _outsiders = new();
@@ -58,8 +50,6 @@ internal sealed class MemberSurvey(
             PeerResponse response = responses[address] = await exchange.AskAsync(application, address, cancellation);
             if (response.Traffic is { } peer)
                 _outsiders[(application, address)] = !peer.IsMember;
-            else if (response.IsTooOld)
-                _outsiders[(application, address)] = await marks.RunsNoVersionAsync(IPAddress.Parse(address), application);
             // Once the members are known, clients need not wait for the timeouts of those that are down.
             if (Record() is { Active: not null, Cluster.Members.Count: > 1 })
                 Confirm();

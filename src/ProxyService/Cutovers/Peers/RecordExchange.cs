@@ -1,6 +1,4 @@
 using VersionManager.Contracts;
-using VersionManager.Contracts.Wire;
-using VersionManager.DataPath.Peers;
 using VersionManager.ProxyService.Coordination;
 using VersionManager.ProxyService.FollowRecords;
 using VersionManager.ProxyService.Traffic;
@@ -100,13 +98,9 @@ internal sealed class RecordExchange(
                 );
             return new PeerResponse(address, response.Traffic, Fence: response.Fence);
         }
-        catch (RefusalException error)
+        catch (RefusalException)
         {
-            return new PeerResponse(
-                address,
-                null,
-                IsTooOld: error.InnerException is PeerConnectException { Status: StreamStatus.Malformed }
-            );
+            return new PeerResponse(address, null);
         }
         catch (OperationCanceledException) when (deadline.HasExpired)
         {
@@ -126,6 +120,5 @@ internal sealed class RecordExchange(
 /// <summary>The result of asking a peer for its record.</summary>
 /// <param name="Address">The peer.</param>
 /// <param name="Traffic">Its record; null if it sent none.</param>
-/// <param name="IsTooOld">Whether its daemon does not know cutovers.</param>
 /// <param name="Fence">Set if a pending cutover excludes it, and its clients are not fenced yet.</param>
-internal sealed record PeerResponse(string Address, PeerTraffic? Traffic, bool IsTooOld = false, OpenFence? Fence = null);
+internal sealed record PeerResponse(string Address, PeerTraffic? Traffic, OpenFence? Fence = null);

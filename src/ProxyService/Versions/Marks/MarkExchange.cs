@@ -77,14 +77,6 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
             return TurnOf(peer, application).Maximal;
     }
 
-    /// <summary>Whether a peer responds, and says that it runs no version of the application.</summary>
-    public async Task<bool> RunsNoVersionAsync(IPAddress peer, string application)
-    {
-        bool responded = await ExchangeAsync(peer, application);
-        lock (_lock)
-            return responded && TurnOf(peer, application).Maximal is null;
-    }
-
     /// <summary>Exchanges marks with several peers, a few at a time.</summary>
     public Task ExchangeAsync(IEnumerable<IPAddress> peers, string application, CancellationToken cancellation) =>
         Parallel.ForEachAsync(
@@ -168,18 +160,12 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
 
     private async Task<bool> TalkAsync(Turn turn, IPAddress peer, string application, CancellationToken cancellation)
     {
-        // A daemon that does not know a format does not answer it, and gets the one before. An earlier daemon may be replaced.
-        if (turn.Format == 0 || clock.GetElapsedTime(turn.Tried) >= Backoff.Longest)
-            (turn.Format, turn.Tried) = (MarkMessage.LatestFormat, clock.GetTimestamp());
-        for (int format = turn.Format; format >= 1; format--)
+        await using PeerStream stream = await connect(peer, application, cancellation);
+        await MarkStream.SendAsync(stream, table.Of(application), cancellation);
+        if (await MarkStream.ReadAsync(stream, cancellation) is { } told)
         {
-            await using PeerStream stream = await connect(peer, application, cancellation);
-            await MarkStream.SendAsync(stream, table.Of(application, format), cancellation);
-            if (await MarkStream.ReadAsync(stream, cancellation) is { } told)
-            {
-                (turn.Format, turn.Maximal) = (format, VersionCode.Decode(told.Maximal));
-                return await table.ReceiveAsync(peer, application, told, cancellation);
-            }
+            turn.Maximal = VersionCode.Decode(told.Maximal);
+            return await table.ReceiveAsync(peer, application, told, cancellation);
         }
         MarkLog.Malformed(log, peer.ToString(), application);
         return false;
@@ -198,11 +184,5 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
 
         /// <summary>The highest version that the peer runs; null for none.</summary>
         public Version? Maximal { get; set; }
-
-        /// <summary>The format that the peer answers; 0 where that is not known.</summary>
-        public int Format { get; set; }
-
-        /// <summary>When the peer was last asked in the latest format.</summary>
-        public long Tried { get; set; }
     }
 }

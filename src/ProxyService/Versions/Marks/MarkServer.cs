@@ -44,7 +44,7 @@ internal sealed class MarkServer(MarkTable table, TimeProvider clock, ILogger<Ma
                 return;
             }
             await table.ReceiveAsync(request.Peer, request.Application!, told, deadline.Token);
-            await MarkStream.SendAsync(stream, table.Of(request.Application!, told.Format), deadline.Token);
+            await MarkStream.SendAsync(stream, table.Of(request.Application!), deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -37,14 +37,13 @@ internal sealed class MarkTable(
     /// <summary>The digest of this node's marks of an application.</summary>
     public ulong DigestOf(string application) => VersionMark.Digest(versions.View.Marks(application));
 
-    /// <summary>The message to a peer, in a format that the peer knows.</summary>
-    public MarkMessage Of(string application, int format)
+    /// <summary>The message to a peer.</summary>
+    public MarkMessage Of(string application)
     {
         VersionView view = versions.View;
         return new MarkMessage(
             view.MaximalForPeers(application) is { } maximal ? VersionCode.Encode(maximal) : VersionCode.None,
-            view.Marks(application),
-            format
+            view.Marks(application)
         )
         {
             Written = VersionCode.Encode(fleet.Written(application)),

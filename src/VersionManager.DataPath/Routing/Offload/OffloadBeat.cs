@@ -43,7 +43,6 @@ internal static class OffloadBeat
                 Environment.TickCount64
             );
         }
-        // An older daemon does not say it.
         if (message.Releases is { } releases)
             context.Options.Observer.Runs(
                 Ipv4.ToAddress(peer),

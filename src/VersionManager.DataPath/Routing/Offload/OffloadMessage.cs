@@ -28,8 +28,7 @@ internal enum OffloadMessageKind
 /// <param name="Addresses">In <see cref="OffloadMessageKind.Offers"/>: the sender's IPv6 addresses, if its guests have
 /// IPv6.</param>
 /// <param name="TakesIp6">In <see cref="OffloadMessageKind.Offers"/>: whether the sender takes flows over IPv6.</param>
-/// <param name="ProbePort">In <see cref="OffloadMessageKind.Open"/>: where the sender responds to a <see cref="PortProbe"/>; null
-/// from older daemons.</param>
+/// <param name="ProbePort">In <see cref="OffloadMessageKind.Open"/>: the port for a <see cref="PortProbe"/>.</param>
 /// <param name="Maximal">In a beat: the sender's maximal version of each application, as in a version header.</param>
 /// <param name="Marks">In a beat: the digest of the sender's marks of each application, as in a version header.</param>
 /// <param name="Releases">In a beat: what stands for the releases of the maximal versions.</param>

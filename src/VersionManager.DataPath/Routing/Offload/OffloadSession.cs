@@ -22,7 +22,7 @@ internal sealed class OffloadSession(
         OwnTurn = TimeSpan.FromSeconds(1);
 
     // Completes with the peer's probe port.
-    private readonly TaskCompletionSource<int?> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<int> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The other node.</summary>
@@ -31,7 +31,7 @@ internal sealed class OffloadSession(
     /// <summary>Whether the peer has confirmed an offer, so that the kernel takes its flows.</summary>
     public bool IsOpen { get; private set; }
 
-    /// <summary>Completes when the session ends, or turns out never to bring offers.</summary>
+    /// <summary>Completes when the session ends.</summary>
     public Task Ended => _ended.Task;
 
     /// <summary>Runs until the stream ends or the peer is silent for too long.</summary>
@@ -50,7 +50,7 @@ internal sealed class OffloadSession(
             Task[] all =
             [
                 OfferAsync(messages, isOpener && takesOffers, ended.Token),
-                ReceiveAsync(messages, isOpener, takesOffers, ended.Token),
+                ReceiveAsync(messages, takesOffers, ended.Token),
                 offers.BeatAsync(messages, ended.Token),
                 ProbeAsync(ended.Token),
             ];
@@ -58,7 +58,7 @@ internal sealed class OffloadSession(
             await ended.CancelAsync();
             await Task.WhenAll(all).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // The elements in the kernel stay when the daemon stops, and expire: the next one may be here before that.
-            if (takesOffers && !Ended.IsCompleted && !cancellation.IsCancellationRequested)
+            if (takesOffers && !cancellation.IsCancellationRequested)
                 await subscription.LeaveAsync(
                     first.Exception?.InnerException ?? new EndOfStreamException("The connection was closed.")
                 );
@@ -95,15 +95,10 @@ internal sealed class OffloadSession(
         }
     }
 
-    private async Task ProbeAsync(CancellationToken cancellation)
-    {
-        if (await _opened.Task.WaitAsync(cancellation) is { } port)
-            await subscription.ProbeAsync(port, cancellation);
-        else
-            await Task.Delay(Timeout.InfiniteTimeSpan, cancellation);
-    }
+    private async Task ProbeAsync(CancellationToken cancellation) =>
+        await subscription.ProbeAsync(await _opened.Task.WaitAsync(cancellation), cancellation);
 
-    private async Task ReceiveAsync(OffloadStream messages, bool isOpener, bool takesOffers, CancellationToken cancellation)
+    private async Task ReceiveAsync(OffloadStream messages, bool takesOffers, CancellationToken cancellation)
     {
         while (true)
         {
@@ -127,22 +122,7 @@ internal sealed class OffloadSession(
                     break;
                 case OffloadMessageKind.Open when takesOffers:
                     await subscription.OpenedAsync(message, cancellation);
-                    _opened.TrySetResult(message.ProbePort);
-                    break;
-                // Only a daemon of release 904ad65 sends heartbeats without releases. It makes offers only on a connection that
-                // it accepted, so the subscription must move to a session that this node opens.
-                case OffloadMessageKind.Beat when message.Releases is null:
-                    OffloadBeat.Heard(context, Peer, message);
-                    if (isOpener && !takesOffers)
-                        return;
-                    if (!isOpener && takesOffers)
-                    {
-                        takesOffers = false;
-                        subscription.Release();
-                        _ended.SetResult();
-                    }
-                    // It times out after 6 s, before the next regular heartbeat.
-                    await messages.SendAsync(offers.Heartbeat, cancellation);
+                    _opened.TrySetResult(message.ProbePort ?? WellKnown.ProbePort);
                     break;
                 default:
                     OffloadBeat.Heard(context, Peer, message);

@@ -20,8 +20,6 @@ internal sealed class OwnOffers(RouterContext context, OffloadLog log)
     /// <summary>The offers. There is none before the first table: an empty one would tell peers that nothing runs here.</summary>
     public ChangeFeed<ImmutableArray<VersionOffer>> Feed { get; } = new(default, context.Options.Time);
 
-    public OffloadMessage Heartbeat => _beat.Value;
-
     /// <inheritdoc cref="VersionPorts.All"/>
     public ImmutableArray<VersionPort> AllPorts => _ports.All;
 

@@ -57,9 +57,6 @@ internal sealed class PeerSubscription(IOffload sessions, SessionRules kernel, R
     /// <summary>Takes the peer's offers from a session from now on; false where another one brings them.</summary>
     public bool TryJoin(OffloadSession session) => Interlocked.CompareExchange(ref _session, session, null) is null;
 
-    /// <summary>Undoes <see cref="TryJoin"/> for a session that has brought no offers.</summary>
-    public void Release() => Volatile.Write(ref _session, null);
-
     /// <summary>The session has ended: new flows go through the daemon again.</summary>
     public async Task LeaveAsync(Exception why)
     {
@@ -115,13 +112,7 @@ internal sealed class PeerSubscription(IOffload sessions, SessionRules kernel, R
     {
         if (message.Number != _number)
             return;
-        Update(() =>
-        {
-            _confirmed = _offers;
-            // An older daemon cannot be probed.
-            if (message.ProbePort is null)
-                _blocked = [];
-        });
+        Update(() => _confirmed = _offers);
         await ApplyAsync(cancellation);
     }
 

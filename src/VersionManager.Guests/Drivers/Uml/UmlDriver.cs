@@ -4,10 +4,10 @@ using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
-using VersionManager.Guests.Agent;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
+using VersionManager.Guests.Protocol;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Processes;
@@ -111,9 +111,9 @@ internal sealed class UmlDriver(GuestOptions options, ToolRunner tools) : IGuest
             .. QuickBoot,
             $"vec0:transport=tap,ifname={guest.Link.Name},depth=128,gro=1,mac={guest.Link.HardwareAddress}",
             // The kernel puts arguments that it does not know into the environment of its first process.
-            $"{UmlBoot.AddressVariable}={network.Address}/{network.PrefixLength}",
-            $"{UmlBoot.GatewayVariable}={guest.Link.Gateway}",
-            string.Create(CultureInfo.InvariantCulture, $"{UmlBoot.MtuVariable}={guest.Link.Mtu}"),
+            $"{UmlVariables.Address}={network.Address}/{network.PrefixLength}",
+            $"{UmlVariables.Gateway}={guest.Link.Gateway}",
+            string.Create(CultureInfo.InvariantCulture, $"{UmlVariables.Mtu}={guest.Link.Mtu}"),
             "DOTNET_GCHeapHardLimit=0x1000000",
             "DOTNET_GCgen0size=0x100000",
             "--",

@@ -1,6 +1,6 @@
 using VersionManager.Kernel.Processes;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>Puts a pipe between the guest's processes and its log file. Unlike the file, a pipe cannot be truncated by opening
 /// <c>/dev/stdout</c>. The agent reads it, so logging does not depend on the daemon.</summary>

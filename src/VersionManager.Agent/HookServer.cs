@@ -3,7 +3,7 @@ using System.Text.Json;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Protocol;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>
 /// A recipe's process that runs the hooks of one pause, one at a time. docs/internals/recipes.md has the protocol.

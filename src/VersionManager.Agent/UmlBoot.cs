@@ -2,30 +2,21 @@ using System.Globalization;
 using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Guests.Launch;
+using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Processes;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>What the first process of a User-mode Linux guest does before it is the agent: it mounts file systems and configures
 /// the link. For guests in namespaces runc and the daemon do that.</summary>
 internal static class UmlBoot
 {
-    /// <summary>The host's address and prefix, such as 10.0.0.7/24. From the kernel's command line it comes into the agent's
-    /// environment.</summary>
-    public const string AddressVariable = "vm_address";
-
-    /// <summary>The guest's default gateway.</summary>
-    public const string GatewayVariable = "vm_gateway";
-
-    /// <summary>The link's MTU in bytes.</summary>
-    public const string MtuVariable = "vm_mtu";
-
     private const string KernelInterface = "vec0",
         Interface = "eth0";
 
     /// <summary>Whether this process is in a User-mode Linux guest.</summary>
-    public static bool IsHere => Environment.GetEnvironmentVariable(AddressVariable) is not null;
+    public static bool IsHere => Environment.GetEnvironmentVariable(UmlVariables.Address) is not null;
 
     /// <summary>Mounts the guest's file systems and configures its link.</summary>
     /// <exception cref="System.ComponentModel.Win32Exception">The kernel refused one of these.</exception>
@@ -46,10 +37,10 @@ internal static class UmlBoot
         ProcessCalls.Mount("tmpfs", "/run", "tmpfs", data, "mode=1777");
         Folder(GuestLayout.Folder, "hostfs", MountFlags.None, GuestLayout.Folder);
 
-        string[] address = Environment.GetEnvironmentVariable(AddressVariable)!.Split('/');
+        string[] address = Environment.GetEnvironmentVariable(UmlVariables.Address)!.Split('/');
         IPAddress host = IPAddress.Parse(address[0]);
         int prefix = int.Parse(address[1], CultureInfo.InvariantCulture);
-        int mtu = int.Parse(Environment.GetEnvironmentVariable(MtuVariable)!, CultureInfo.InvariantCulture);
+        int mtu = int.Parse(Environment.GetEnvironmentVariable(UmlVariables.Mtu)!, CultureInfo.InvariantCulture);
         File.WriteAllText("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
         InterfaceCalls.BringUp("lo");
         InterfaceCalls.Rename(KernelInterface, Interface);
@@ -58,7 +49,7 @@ internal static class UmlBoot
         IPAddress daemon = IPAddress.Parse(WellKnown.DaemonAddress);
         InterfaceCalls.HostRoute(Interface, daemon);
         InterfaceCalls.HostRoute(Interface, IPAddress.Parse(WellKnown.PredecessorAddress), daemon);
-        IPAddress gateway = IPAddress.Parse(Environment.GetEnvironmentVariable(GatewayVariable)!);
+        IPAddress gateway = IPAddress.Parse(Environment.GetEnvironmentVariable(UmlVariables.Gateway)!);
         if (!gateway.Equals(daemon) && !new IPNetwork(host, prefix).Contains(gateway))
             InterfaceCalls.HostRoute(Interface, gateway);
         InterfaceCalls.DefaultRoute(gateway);

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using VersionManager.Guests.Model;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>One run of a named command, from its start until the guest's end: the result is kept for a daemon that asks
 /// again.</summary>

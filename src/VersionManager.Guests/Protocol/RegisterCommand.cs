@@ -2,9 +2,8 @@ using System.Net.Sockets;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.Guests.Protocol;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Guests.Protocol;
 
 /// <summary><c>vmproxy register PROTOCOL/PORT...</c>: registers managed ports from inside a guest (paper, section 4.2).</summary>
 public static class RegisterCommand

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using VersionManager.Kernel.Sockets;
 using static Tmds.Linux.LibC;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>The clients that wait at a listener of the host, and the wake-up connection that makes the server's own listener
 /// readable for them.</summary>

@@ -12,7 +12,7 @@ using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>
 /// A guest's first process: carries out the daemon's commands until the application ends. It blocks on purpose and keeps few

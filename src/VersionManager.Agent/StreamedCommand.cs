@@ -6,7 +6,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Protocol;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>A command line whose output the daemon gets while it runs. It ends, with all that came of it, when nobody wants the
 /// output any more: an operator who goes away leaves nothing running.</summary>

@@ -1,7 +1,7 @@
 using VersionManager.Kernel.Processes;
 using static Tmds.Linux.LibC;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>
 /// A process that leads a session, and every process that came of it: those of the session, and the descendants of the process.

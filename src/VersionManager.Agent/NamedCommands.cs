@@ -1,6 +1,6 @@
 using VersionManager.Guests.Model;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>The guest's named commands (see <see cref="CommandIdentity"/>). Each run of one is carried out once, whichever daemon
 /// asks and however often.</summary>

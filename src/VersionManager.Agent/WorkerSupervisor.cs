@@ -6,7 +6,7 @@ using VersionManager.Guests.Model;
 using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Processes;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>Runs the release's worker while the daemon wants it, one process at a time. A worker that exits is restarted without
 /// its guest, so that an outage of the queue does not take the server down.</summary>

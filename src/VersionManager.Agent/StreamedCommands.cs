@@ -1,4 +1,4 @@
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>The running processes of operators' commands, which a cutover kills at its fence.</summary>
 internal sealed class StreamedCommands

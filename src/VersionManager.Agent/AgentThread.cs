@@ -1,4 +1,4 @@
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>The agent's background threads. They do little, so their stacks are small.</summary>
 internal static class AgentThread

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using VersionManager.Kernel.Processes;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary><c>vmproxy init</c>: the first process of every guest.</summary>
 public static class InitCommand

@@ -1,4 +1,4 @@
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>A process that the agent has started. It leads a session.</summary>
 internal sealed class ChildProcess(int id, Task<int> exit)

@@ -4,9 +4,10 @@ using System.Globalization;
 using System.Net.Sockets;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
+using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Processes;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>An operator's command whose streams pass as bytes over one connection. If that is lost, the command is killed before
 /// its input is closed, so that it never takes a part of its input for the whole.</summary>

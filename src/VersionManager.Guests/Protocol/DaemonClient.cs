@@ -5,7 +5,7 @@ using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Guests.Protocol;
 
 /// <summary>What the daemon answered.</summary>
 /// <param name="Status">The HTTP status.</param>

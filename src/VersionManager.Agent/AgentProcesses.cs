@@ -5,7 +5,7 @@ using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Processes;
 using static Tmds.Linux.LibC;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>Starts the application and its hooks with the release's environment and working folder.</summary>
 internal sealed class AgentProcesses(AgentSpec spec, GuestAccount user, ChildTable children)

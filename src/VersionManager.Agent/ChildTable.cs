@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using VersionManager.Kernel.Processes;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>Starts and reaps the agent's children. As process 1, the agent also inherits every orphan.</summary>
 internal sealed class ChildTable

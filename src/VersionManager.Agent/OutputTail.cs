@@ -1,10 +1,8 @@
-using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Protocol;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>The end of what a command writes, and what it says of its progress.</summary>
 /// <param name="progress">
@@ -13,9 +11,6 @@ namespace VersionManager.Guests.Agent;
 /// </param>
 internal sealed class OutputTail(Action<CommandProgress> progress)
 {
-    /// <summary>How much output is kept, in characters.</summary>
-    public const int Limit = 64 * 1024;
-
     private readonly Lock _lock = new();
     private readonly StringBuilder _text = new();
 
@@ -25,8 +20,8 @@ internal sealed class OutputTail(Action<CommandProgress> progress)
         var line = new StringBuilder();
         for (int previous = 0, next; (next = reader.Read()) >= 0; previous = next)
         {
-            if (line.Length == 2 * Limit)
-                line.Remove(0, Limit);
+            if (line.Length == 2 * CommandOutput.Limit)
+                line.Remove(0, CommandOutput.Limit);
             if (next is not ('\r' or '\n'))
             {
                 line.Append((char)next);
@@ -54,10 +49,10 @@ internal sealed class OutputTail(Action<CommandProgress> progress)
         lock (_lock)
         {
             _text.Append(line).Append('\n');
-            if (_text.Length > Limit)
-                _text.Remove(0, _text.Length - Limit);
+            if (_text.Length > CommandOutput.Limit)
+                _text.Remove(0, _text.Length - CommandOutput.Limit);
         }
-        if (ParseProgress(line) is { } said)
+        if (CommandOutput.ParseProgress(line) is { } said)
             progress(said);
     }
 
@@ -66,35 +61,5 @@ internal sealed class OutputTail(Action<CommandProgress> progress)
     {
         lock (_lock)
             return _text.ToString();
-    }
-
-    internal static CommandProgress? ParseProgress(string line) => line.StartsWith('{') ? ParseJson(line) : ParseWords(line);
-
-    private static CommandProgress? ParseJson(string line)
-    {
-        try
-        {
-            // Other names in the object are ignored.
-            CommandProgress? said = JsonSerializer.Deserialize(line, AgentJson.Default.CommandProgress);
-            return said is { Progress: null or (>= 0 and <= 1) } and not { Progress: null, Message: null, LagBytes: null }
-                ? said
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
-
-    private static CommandProgress? ParseWords(string line)
-    {
-        string[] parts = line.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
-        return
-            parts.Length >= 2
-            && parts[0] == "progress"
-            && double.TryParse(parts[1], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double fraction)
-            && fraction is >= 0 and <= 1
-            ? new CommandProgress(fraction, parts.Length == 3 ? parts[2] : null)
-            : null;
     }
 }

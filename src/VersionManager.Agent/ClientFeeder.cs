@@ -5,7 +5,7 @@ using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Sockets;
 using static Tmds.Linux.LibC;
 
-namespace VersionManager.Guests.Agent;
+namespace VersionManager.Agent;
 
 /// <summary>Answers the server's accept calls with clients of the host's listeners (docs/internals/client-connections.md). A
 /// client stays in the host's queue until the server asks for it, so a pause or a crash loses none.</summary>
