@@ -4,6 +4,7 @@ using Microsoft.Win32.SafeHandles;
 using VersionManager.Compose.Agents;
 using VersionManager.Compose.Docker;
 using VersionManager.Compose.Driving;
+using VersionManager.Compose.Plans;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
@@ -21,7 +22,7 @@ public static partial class ComposeCommand
     private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the exit status: 1 for a failure, and 2 for a wrong command line.</summary>
-    public static int Run(string[] words)
+    public static int Run(string[] words, IComposeServer server)
     {
         Libc.SetUmask(0b000_111_111);
         var process = Hook.OfThisProcess(Console.Out);
@@ -29,34 +30,33 @@ public static partial class ComposeCommand
         switch (words)
         {
             case ["_agent"]:
-                return new Agent(process).Serve(Console.In);
+                return new Agent(process, server).Serve(Console.In);
             case ["_watch"]:
-                return new FollowerWatch(process).Run(Workspace.Command);
+                return server.Watch(process, Workspace.Command);
             case ["_wait"]:
                 Thread.Sleep(TimeSpan.FromHours(1));
                 return 0;
             case [Watchdog, .. string[] original]:
                 _ = StartSession();
                 Console.In.ReadToEnd();
-                return Execute(original, process, isRecovery: true);
+                return Execute(original, process, server, isRecovery: true);
             case ["--version"]:
                 Console.WriteLine($"{Name} {typeof(ComposeCommand).Assembly.GetName().Version!.ToString(3)}");
                 return 0;
-            case ["help"] or [.., "-h" or "--help"]:
-                Console.WriteLine(Arguments.Usage);
-                return 0;
             default:
-                return Execute(words, process, isRecovery: false);
+                if (new CommandLine(words is ["help"] ? ["--help"] : words).TryShowHelp(Console.Out))
+                    return 0;
+                return Execute(words, process, server, isRecovery: false);
         }
     }
 
-    private static int Execute(string[] words, Hook process, bool isRecovery)
+    private static int Execute(string[] words, Hook process, IComposeServer server, bool isRecovery)
     {
         var terminal = new Terminal(Console.Out, Console.Error);
         Arguments? arguments = null;
         try
         {
-            arguments = Arguments.Parse(words);
+            arguments = new CommandLine(words).Read();
             var engine = new Engine(process.Variables);
             var project = new Project(engine, arguments.ComposeOptions, arguments.Service);
             var workspace = new Workspace($"{project.Service.Project}.{project.Service.Name}");
@@ -72,7 +72,7 @@ public static partial class ComposeCommand
             using Process? watchdog = isRecovery ? null : StartWatchdog(words);
             try
             {
-                var operation = new Operation(arguments, engine, project, workspace, sidecars, terminal);
+                var operation = new Operation(arguments, engine, project, workspace, sidecars, terminal, server);
                 if (isRecovery)
                     operation.Recover();
                 else if (arguments.Command == "upgrade")

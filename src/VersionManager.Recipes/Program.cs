@@ -4,13 +4,14 @@ using VersionManager.Recipes;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Containers;
 
 if (args is [ComposeCommand.Name, .. string[] rest])
-    return ComposeCommand.Run(rest);
+    return ComposeCommand.Run(rest, new ComposeServer());
 
 // The download that upgrades Compose projects is this program under another name.
 if (Path.GetFileName(Environment.GetCommandLineArgs()[0]).StartsWith(ComposeCommand.Name, StringComparison.Ordinal))
-    return ComposeCommand.Run(args);
+    return ComposeCommand.Run(args, new ComposeServer());
 
 if (args is not [string recipe, string command, .. string[] arguments])
 {

@@ -21,7 +21,7 @@ internal static class ComposeParsers
             throw new InvalidOperationException("A pinned name has changed the other lines.");
         foreach (
             Action<string[]> parse in (Action<string[]>[])
-                [words => Arguments.Parse(words), words => ServiceDecision.Arguments(words)]
+                [words => new CommandLine(words).Read(), words => ServiceDecision.Arguments(words)]
         )
         {
             try

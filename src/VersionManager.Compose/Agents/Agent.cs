@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text.Json;
 using VersionManager.Compose.Plans;
 using VersionManager.Recipes.Hooks;
@@ -6,10 +7,9 @@ using VersionManager.Recipes.Hooks;
 namespace VersionManager.Compose.Agents;
 
 /// <summary>Runs vmcompose's commands inside a container. Passwords arrive with them on standard input.</summary>
-internal sealed class Agent(Hook start)
+internal sealed class Agent(Hook start, IComposeServer server)
 {
     private readonly VolumeLayout _layout = VolumeLayout.InContainer;
-    private readonly ServerSwitch _switch = new();
 
     /// <summary>Never returns. The process exits at the end of its input, even in a command, because vmcompose is gone.</summary>
     public int Serve(TextReader input)
@@ -33,12 +33,14 @@ internal sealed class Agent(Hook start)
         Hook hook = start.With(request.Variables.UnionBy(start.Variables, pair => pair.Key).ToDictionary());
         try
         {
-            return request.Command switch
+            return request.Command.Rights() switch
             {
-                AgentCommand.ProbeImage => new() { Image = ImageProbe.Run() },
-                AgentCommand.FindData => new() { Data = new VolumeAccess(_layout).FindData() },
-                < AgentCommand.Survey => ChangeVolume(request.Command, request.Journal!),
-                _ => ChangeServers(request.Command, request.Journal!, hook),
+                AgentRights.ServiceUser => new() { Image = ImageProbe.Run() },
+                AgentRights.RootReads => ReadVolume(request.Command, request.Journal),
+                AgentRights.DataOwner => ChangeVolume(request.Command, request.Journal!, grants: false),
+                AgentRights.RootGrants => ChangeVolume(request.Command, request.Journal!, grants: true),
+                AgentRights.ServerAccount => server.Run(request.Command, request.Journal!, hook),
+                _ => throw new UnreachableException(),
             };
         }
         catch (Exception error)
@@ -48,14 +50,21 @@ internal sealed class Agent(Hook start)
         }
     }
 
-    private AgentResponse ChangeVolume(AgentCommand command, Journal journal)
+    private AgentResponse ReadVolume(AgentCommand command, Journal? journal)
+    {
+        var access = new VolumeAccess(_layout);
+        if (command == AgentCommand.FindData)
+            return new() { Data = access.FindData() };
+        access.RequireNoLinks(journal!);
+        return new() { HasData = new DataVolume(_layout, journal!, server).HasActiveData() };
+    }
+
+    private AgentResponse ChangeVolume(AgentCommand command, Journal journal, bool grants)
     {
         var access = new VolumeAccess(_layout);
         ImageFacts owner = journal.Active.Facts;
         access.RequireNoLinks(journal);
-        if (command == AgentCommand.CheckActiveData)
-            return new() { HasData = new DataVolume(_layout, journal).HasActiveData() };
-        if (command >= AgentCommand.GrantAccess)
+        if (grants)
             access.Grant(journal, owner);
         AgentResponse response = new();
         VolumeAccess.AsOwner(owner, () => response = ChangeData(command, journal));
@@ -69,7 +78,7 @@ internal sealed class Agent(Hook start)
 
     private AgentResponse ChangeData(AgentCommand command, Journal journal)
     {
-        var volume = new DataVolume(_layout, journal);
+        var volume = new DataVolume(_layout, journal, server);
         switch (command)
         {
             case AgentCommand.ReadActiveStart:
@@ -83,7 +92,7 @@ internal sealed class Agent(Hook start)
                 volume.ReserveTargetPlace();
                 break;
             case AgentCommand.Configure:
-                ServerConfiguration.Add(_layout.Served(journal.Source), journal.Profile!.Settings, journal.Source.Facts.Major);
+                server.Configure(_layout.Served(journal.Source), journal.Profile!.Settings, journal.Source.Facts.Major);
                 Directory.CreateDirectory(_layout.State(journal.Newer));
                 break;
             case AgentCommand.CloseSource:
@@ -103,51 +112,6 @@ internal sealed class Agent(Hook start)
                 break;
             case AgentCommand.Retire:
                 return new() { Retired = volume.Retire(TimeProvider.System.GetUtcNow()) };
-        }
-        return new();
-    }
-
-    private AgentResponse ChangeServers(AgentCommand command, Journal journal, Hook hook)
-    {
-        switch (command)
-        {
-            case AgentCommand.Survey:
-                return new() { Profile = new SourceSurvey(hook, journal).Run() };
-            case AgentCommand.CheckpointUnconfigured:
-                new SourceSurvey(hook, journal).Connect().Source.Execute("CHECKPOINT");
-                break;
-            case AgentCommand.InitializeTarget:
-                TargetSetup.Initialize(hook, journal, _layout.Aside(journal.Target));
-                break;
-            case AgentCommand.CarryAccessRules:
-                ServerSwitch.CarryAccessRules(journal);
-                break;
-            case AgentCommand.Precopy:
-                _switch.Precopy(hook);
-                break;
-            case AgentCommand.Checkpoint:
-                ServerSwitch.Checkpoint(hook, journal);
-                break;
-            case AgentCommand.FinalCopy:
-                _switch.FinalCopy(hook, journal);
-                break;
-            case AgentCommand.ConfirmFence:
-                _switch.ConfirmFence(hook, journal);
-                break;
-            case AgentCommand.LiftFence:
-                ServerSwitch.LiftFence(hook, journal);
-                break;
-            case AgentCommand.Abort:
-                ServerSwitch.Abort(hook);
-                break;
-            case AgentCommand.Commit:
-                return new() { Follows = ServerSwitch.Commit(hook) };
-            case AgentCommand.Unfollow:
-                ServerSwitch.Unfollow(hook);
-                break;
-            case AgentCommand.TearDown:
-                ServerSwitch.TearDown(hook, journal);
-                break;
         }
         return new();
     }

@@ -14,7 +14,7 @@ namespace VersionManager.Compose.Agents;
 /// A data directory may be the volume itself, so it moves entry by entry. Meanwhile its place has a tombstone in PG_VERSION. An
 /// image's entry point runs no initdb while that file exists, and no server accepts its content.
 /// </remarks>
-internal sealed class DataVolume(VolumeLayout layout, Journal journal)
+public sealed class DataVolume(VolumeLayout layout, Journal journal, IComposeServer server)
 {
     private const string VersionFile = "PG_VERSION";
 
@@ -139,7 +139,7 @@ internal sealed class DataVolume(VolumeLayout layout, Journal journal)
     public void Revert()
     {
         ReopenSource();
-        ServerConfiguration.Remove(SourcePlace);
+        server.Unconfigure(SourcePlace);
         Clear(TargetPlace);
     }
 
@@ -149,11 +149,11 @@ internal sealed class DataVolume(VolumeLayout layout, Journal journal)
     /// </summary>
     public string[] Retire(DateTimeOffset now)
     {
-        ServerConfiguration.Remove(TargetPlace);
+        server.Unconfigure(TargetPlace);
         if (layout.Aside(journal.Source) is var aside && Directory.Exists(aside))
         {
             RequireStopped(aside);
-            ServerConfiguration.Remove(aside);
+            server.Unconfigure(aside);
             string name = string.Create(CultureInfo.InvariantCulture, $"postgresql-{journal.Source.Label}-{now:yyyyMMdd-HHmmss}");
             Files.MoveFolder(aside, Path.Join(SourcePlace, name));
         }

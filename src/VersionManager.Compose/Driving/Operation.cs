@@ -5,25 +5,13 @@ using VersionManager.Compose.Docker;
 using VersionManager.Compose.Plans;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Compose.Driving;
 
 /// <summary>The plans, confirmation and results of upgrade and finish. The caller has the lock.</summary>
 internal sealed class Operation
 {
-    private static readonly Option[] Options =
-    [
-        Variable.AcceptChanges,
-        Variable.BlockDdl,
-        Variable.CopyJobs,
-        Variable.CopyRate,
-        Variable.PauseCopy,
-        Variable.ReverseReplication,
-        Variable.RollbackWal,
-        Variable.VerifyRate,
-    ];
-
+    private readonly IComposeServer _server;
     private readonly Arguments _arguments;
     private readonly Workspace _workspace;
     private readonly Sidecars _sidecars;
@@ -41,13 +29,15 @@ internal sealed class Operation
         Project project,
         Workspace workspace,
         Sidecars sidecars,
-        Terminal terminal
+        Terminal terminal,
+        IComposeServer server
     )
     {
+        _server = server;
         (_arguments, _workspace, _sidecars, _terminal, _service) = (arguments, workspace, sidecars, terminal, project.Service);
         var hold = new ClientHold(engine, workspace.Key);
         hold.Check();
-        workspace.InstallProgram();
+        workspace.InstallProgram(server.ReadFiles());
         _discovery = new(engine, project, sidecars, terminal);
         _goal = _discovery.ReadGoal();
         if (workspace.Load() is { } journal && journal.Volume != _goal.Volume)
@@ -136,7 +126,7 @@ internal sealed class Operation
     {
         string id = RandomNumberGenerator.GetHexString(16, lowercase: true);
         Journal? journal = following is null
-            ? UpgradeDecision.Plan(id, _goal.Volume, _discovery.FindCurrent(_goal, _arguments.From), _goal.Release)
+            ? UpgradeDecision.Plan(id, _goal.Volume, _discovery.FindCurrent(_goal, _arguments.From), _goal.Release, _server)
             : UpgradeDecision.PlanWhileFollowing(id, following, _goal.Release);
         if (journal is null)
         {
@@ -246,9 +236,9 @@ internal sealed class Operation
 
     private static string Quote(string path) => $"'{path.Replace("'", @"'\''")}'";
 
-    private static Dictionary<string, string> ReadOptions() =>
+    private Dictionary<string, string> ReadOptions() =>
         (
-            from option in Options
+            from option in _server.Options
             let value = Environment.GetEnvironmentVariable(option.Name)
             where value is not null
             select KeyValuePair.Create(option.Name, value)

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text.Json;
@@ -97,14 +96,10 @@ internal sealed class Workspace(string key)
     }
 
     /// <summary>Writes only what has changed, so that an upgrade can be reverted on a full disk.</summary>
-    public void InstallProgram()
+    public void InstallProgram(IEnumerable<(string Path, string Raw)> recipeFiles)
     {
-        Assembly assembly = typeof(Workspace).Assembly;
-        foreach (string name in assembly.GetManifestResourceNames())
-        {
-            using var resource = new StreamReader(assembly.GetManifestResourceStream(name)!, RawText.Encoding, false);
-            Install(name, resource.ReadToEnd());
-        }
+        foreach ((string path, string raw) in recipeFiles)
+            Install(path, raw);
         Install($"{Programs}/vmrecipe", RawText.ReadFile("/proc/self/exe"));
         foreach (string library in ListLibraries())
         {

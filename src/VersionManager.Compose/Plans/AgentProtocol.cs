@@ -7,7 +7,7 @@ namespace VersionManager.Compose.Plans;
 /// <param name="Place">As in <see cref="Release"/>.</param>
 /// <param name="Major">The version that made it.</param>
 /// <param name="Bin">The folder of the program that has last run it; null if that is unknown.</param>
-internal sealed record FoundData(string Place, int Major, string? Bin);
+public sealed record FoundData(string Place, int Major, string? Bin);
 
 /// <summary>One line of an agent's input.</summary>
 /// <param name="Command">What to do.</param>
@@ -17,7 +17,7 @@ internal sealed record FoundData(string Place, int Major, string? Bin);
 internal sealed record AgentRequest(AgentCommand Command, string Marker, Journal? Journal, Dictionary<string, string> Variables);
 
 /// <summary>The result of a command. Each command sets at most one property.</summary>
-internal sealed record AgentResponse
+public sealed record AgentResponse
 {
     public string? Error { get; init; }
 
@@ -38,18 +38,15 @@ internal sealed record AgentResponse
     public string[]? Retired { get; init; }
 }
 
-internal enum AgentCommand
+/// <summary>What an agent can do. <see cref="AgentRights"/> says with which rights.</summary>
+public enum AgentCommand
 {
     ProbeImage,
-
-    // Root in a container that has only the volume runs these.
     FindData,
     CheckPlaces,
     CheckActiveData,
     ReadActiveStart,
     ReadInactiveStart,
-
-    // It first gives the upgrade's folders to the server's account for these.
     GrantAccess,
     ReserveTargetPlace,
     Configure,
@@ -59,8 +56,6 @@ internal enum AgentCommand
     Exchange,
     Revert,
     Retire,
-
-    // The server's account runs these.
     Survey,
     CheckpointUnconfigured,
     InitializeTarget,

@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization;
+using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Compose.Plans;
 
 /// <summary>How far an upgrade has got. Each is recorded before its work begins. The names are stored.</summary>
-internal enum Step
+public enum Step
 {
     /// <summary>The source gets the settings for replication, and restarts. An interruption reverts this step.</summary>
     Configuring,
@@ -32,7 +33,14 @@ internal enum Step
 /// <param name="NeedsPassword">Whether its socket asks the superuser for one.</param>
 /// <param name="Initdb">The arguments with which initdb makes a similar cluster.</param>
 /// <param name="Settings">The lines of postgresql.conf that both servers get until the upgrade ends.</param>
-internal sealed record ServerProfile(int Port, bool NeedsPassword, string[] Initdb, string Settings);
+public sealed record ServerProfile(int Port, bool NeedsPassword, string[] Initdb, string Settings)
+{
+    public static readonly Rule ArchiveNeedsBaseBackup = Rule.Warning(
+        Harm.None,
+        "The WAL archive cannot restore across the switch.",
+        "Take a new base backup afterwards."
+    );
+}
 
 /// <summary>An upgrade in progress. It is kept on the host, where the server's account cannot change it.</summary>
 /// <param name="Id">The cutover's id, 16 hexadecimal digits.</param>
@@ -40,7 +48,7 @@ internal sealed record ServerProfile(int Port, bool NeedsPassword, string[] Init
 /// <param name="Source">The version that served at the start.</param>
 /// <param name="Target">The version that is to serve.</param>
 /// <param name="IsForward">False when going back.</param>
-internal sealed record Journal(string Id, string Volume, Release Source, Release Target, bool IsForward)
+public sealed record Journal(string Id, string Volume, Release Source, Release Target, bool IsForward)
 {
     public const int CurrentFormat = 1;
 

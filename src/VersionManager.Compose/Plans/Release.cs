@@ -8,7 +8,7 @@ namespace VersionManager.Compose.Plans;
 /// <param name="Bin">The folder of PostgreSQL's programs.</param>
 /// <param name="User">The id of the user that the server runs as.</param>
 /// <param name="Group">The id of its group.</param>
-internal sealed record ImageFacts(int Major, string Libraries, string Bin, uint User, uint Group)
+public sealed record ImageFacts(int Major, string Libraries, string Bin, uint User, uint Group)
 {
     /// <summary>The supplementary groups of the user postgres.</summary>
     public uint[] OtherGroups { get; set; } = [];
@@ -21,7 +21,7 @@ internal sealed record ImageFacts(int Major, string Libraries, string Bin, uint 
 /// <param name="Mount">Where the service's container has the volume.</param>
 /// <param name="Place">The path of the data directory inside the volume; empty for the volume itself.</param>
 /// <param name="Arguments">The arguments of postgres.</param>
-internal sealed record Release(string Image, string ImageId, ImageFacts Facts, string Mount, string Place, string[] Arguments)
+public sealed record Release(string Image, string ImageId, ImageFacts Facts, string Mount, string Place, string[] Arguments)
 {
     /// <summary>Tells the two versions of an upgrade apart, in messages and as a folder's name.</summary>
     public string Label { get; init; } = $"{Facts.Major}";

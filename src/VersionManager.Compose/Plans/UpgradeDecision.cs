@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Postgresql.Checking;
 
 namespace VersionManager.Compose.Plans;
 
@@ -50,7 +49,7 @@ internal static class UpgradeDecision
     }
 
     /// <summary>Returns null if the wanted image can run the data as it is.</summary>
-    public static Journal? Plan(string id, string volume, Release current, Release wanted)
+    public static Journal? Plan(string id, string volume, Release current, Release wanted, IComposeServer server)
     {
         if (wanted.IsCompatible(current))
         {
@@ -67,8 +66,8 @@ internal static class UpgradeDecision
         if (current.Facts.Major == wanted.Facts.Major)
             (current, wanted) = (WithLibraries(current), WithLibraries(wanted));
         var journal = new Journal(id, volume, current, wanted, IsForward: wanted.Facts.Major >= current.Facts.Major);
-        ServerDecision.Version(journal.Older.Label, journal.Older.Facts.Major, isNewer: false).Require();
-        ServerDecision.Version(journal.Newer.Label, journal.Newer.Facts.Major, isNewer: true).Require();
+        server.CheckVersion(journal.Older, isNewer: false).Require();
+        server.CheckVersion(journal.Newer, isNewer: true).Require();
         return journal;
     }
 

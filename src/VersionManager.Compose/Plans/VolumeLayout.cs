@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace VersionManager.Compose.Plans;
 
 /// <summary>Where the upgrade's own containers see the data of both versions.</summary>
-internal sealed partial record VolumeLayout(string Root)
+public sealed partial record VolumeLayout(string Root)
 {
     public const string WorkName = ".vmcompose";
 

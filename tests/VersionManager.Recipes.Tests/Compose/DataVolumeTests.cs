@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using VersionManager.Compose.Agents;
 using VersionManager.Compose.Plans;
+using VersionManager.Recipes.Postgresql.Containers;
 using static VersionManager.Recipes.Tests.Compose.ServiceTests;
 
 namespace VersionManager.Recipes.Tests.Compose;
@@ -108,7 +109,7 @@ public sealed class DataVolumeTests : IDisposable
     public void HasActiveData_InEachStep_UnlessTheVolumeWasEmptied(string from, string to)
     {
         (DataVolume volume, Journal journal) = Prepare(from, to);
-        bool HasData(Step step) => new DataVolume(_layout, journal with { Step = step }).HasActiveData();
+        bool HasData(Step step) => new DataVolume(_layout, journal with { Step = step }, new ComposeServer()).HasActiveData();
 
         Assert.True(HasData(Step.Configuring));
         volume.CloseSource();
@@ -145,7 +146,7 @@ public sealed class DataVolumeTests : IDisposable
         }
         File.WriteAllText(Path.Join(_layout.Served(journal.Source), "backup.sql"), "");
         Directory.CreateDirectory(_layout.Served(journal.Target));
-        var volume = new DataVolume(_layout, journal);
+        var volume = new DataVolume(_layout, journal, new ComposeServer());
         volume.ReserveTargetPlace();
         return (volume, journal);
     }

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using VersionManager.Compose.Docker;
-using VersionManager.Compose.Driving;
 using VersionManager.Compose.Plans;
 using VersionManager.Recipes.Hooks;
 
@@ -118,28 +117,6 @@ public sealed class ServiceTests
     [InlineData("{}", false, "sudo")]
     public void Engine_ThatCannotHoldClients_IsRefused(string info, bool isRoot, string reason) =>
         Assert.Contains(reason, Engine.FindObstacle(JsonNode.Parse(info)!, isRoot), StringComparison.Ordinal);
-
-    [Fact]
-    public void CommandLine_TakesOptionsBeforeAndAfterTheCommand()
-    {
-        var parsed = Arguments.Parse(["-f", "a b.yml", "upgrade", "--project-name=x=y", "db", "--max-pause", "2.5", "-y"]);
-
-        Assert.Equal(
-            ("upgrade", "db", 2.5, true),
-            (parsed.Command, parsed.Service, parsed.MaxPause.TotalSeconds, parsed.IsConfirmed)
-        );
-        Assert.Equal(["-f", "a b.yml", "--project-name", "x=y"], parsed.ComposeOptions);
-    }
-
-    [Theory]
-    [InlineData("upgrade --dry-run=no", "no option --dry-run=no")]
-    [InlineData("upgrade -f", "needs a value")]
-    [InlineData("upgrade -f -", "standard input")]
-    [InlineData("upgrade a b", "one service")]
-    [InlineData("up", "no command 'up'")]
-    [InlineData("upgrade --max-pause 5s", "number of seconds")]
-    public void CommandLine_ThatIsWrong_IsRefused(string line, string reason) =>
-        AssertRefused(reason, () => Arguments.Parse(line.Split(' ')));
 
     internal static void AssertRefused(string reason, Action action) =>
         Assert.Contains(reason, Assert.Throws<HookException>(action).Message, StringComparison.Ordinal);

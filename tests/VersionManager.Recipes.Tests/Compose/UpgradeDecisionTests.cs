@@ -1,6 +1,7 @@
 using System.Text.Json;
 using VersionManager.Compose.Driving;
 using VersionManager.Compose.Plans;
+using VersionManager.Recipes.Postgresql.Containers;
 using static VersionManager.Recipes.Tests.Compose.Samples;
 using static VersionManager.Recipes.Tests.Compose.ServiceTests;
 
@@ -45,7 +46,7 @@ public sealed class UpgradeDecisionTests
 
     [Fact]
     public void Plan_ForAMinorUpdate_CopiesNothing() =>
-        Assert.Null(UpgradeDecision.Plan("1", "v", Release(15), Release(15) with { ImageId = "other" }));
+        Assert.Null(Plan(Release(15), Release(15) with { ImageId = "other" }));
 
     [Theory]
     [InlineData(18, "postgres:15")]
@@ -54,7 +55,7 @@ public sealed class UpgradeDecisionTests
     {
         Release wanted = Release(major, libraries: "glibc 2.41") with { Image = "postgres:latest" };
 
-        Assert.Equal(name, UpgradeDecision.Plan("1", "v", Release(15) with { Image = wanted.Image }, wanted)!.Source.Image);
+        Assert.Equal(name, Plan(Release(15) with { Image = wanted.Image }, wanted)!.Source.Image);
     }
 
     [Fact]
@@ -77,7 +78,7 @@ public sealed class UpgradeDecisionTests
     [Fact]
     public void Plan_ForOtherLibraries_LabelsBothVersions()
     {
-        Journal journal = UpgradeDecision.Plan("1", "v", Release(15), Release(15, libraries: "musl"))!;
+        Journal journal = Plan(Release(15), Release(15, libraries: "musl"))!;
 
         Assert.Equal(("15-glibc236", "15-musl", true), (journal.Source.Label, journal.Target.Label, journal.IsForward));
     }
@@ -87,7 +88,7 @@ public sealed class UpgradeDecisionTests
     [InlineData(13, 14, "UnsupportedMajor")]
     [InlineData(15, 15, "PGDATA leads to /new")]
     public void Plan_ThatCannotWork_IsRefused(int from, int to, string reason) =>
-        AssertRefused(reason, () => UpgradeDecision.Plan("1", "v", Release(from), Release(to, "new")));
+        AssertRefused(reason, () => Plan(Release(from), Release(to, "new")));
 
     [Fact]
     public void PlanWhileFollowing_WithTheOldImage_GoesBack_AndCanResume()
@@ -131,4 +132,7 @@ public sealed class UpgradeDecisionTests
     }
 
     private static string Json(Journal journal) => JsonSerializer.Serialize(journal, ComposeJson.Default.Journal);
+
+    private static Journal? Plan(Release current, Release wanted) =>
+        UpgradeDecision.Plan("1", "v", current, wanted, new ComposeServer());
 }

@@ -1,4 +1,3 @@
-using VersionManager.Compose.Agents;
 using VersionManager.Compose.Driving;
 using VersionManager.Compose.Plans;
 using VersionManager.Contracts.Findings;
@@ -20,7 +19,7 @@ public sealed class ComposeFindingTests
     [Fact]
     public void Consent_None_RefusesLostSettingsButNotAnArchive()
     {
-        Finding[] findings = [Discovery.ComposeFileOmitted.Of("db", "more.yaml"), SourceSurvey.ArchiveNeedsBaseBackup.Of()];
+        Finding[] findings = [Discovery.ComposeFileOmitted.Of("db", "more.yaml"), ServerProfile.ArchiveNeedsBaseBackup.Of()];
 
         Assert.Equal("ComposeFileOmitted", findings.Where(Consent.None.Refuses).Ids());
     }

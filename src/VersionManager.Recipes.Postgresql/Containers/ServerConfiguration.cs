@@ -1,10 +1,12 @@
 using System.Globalization;
+using VersionManager.Compose.Agents;
+using VersionManager.Compose.Plans;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
 
-namespace VersionManager.Compose.Agents;
+namespace VersionManager.Recipes.Postgresql.Containers;
 
 /// <summary>The settings that a server has during an upgrade, and the operator's files in its data directory.</summary>
 internal static class ServerConfiguration
@@ -15,7 +17,7 @@ internal static class ServerConfiguration
     private const string Include = $"\ninclude_if_exists '{Server.PlainConfiguration}'\n";
     private const long LargestCarried = 1 << 20;
 
-    /// <summary>The lines of <see cref="Plans.ServerProfile.Settings"/>. They lower no limit.</summary>
+    /// <summary>The lines of <see cref="ServerProfile.Settings"/>. They lower no limit.</summary>
     /// <param name="current">The source's settings.</param>
     /// <param name="databases">How many it has. Each needs a slot, a sender and a worker, and in a rollback two slots.</param>
     public static string Settings(IReadOnlyDictionary<string, string> current, int databases)

@@ -1,12 +1,11 @@
 using VersionManager.Compose.Plans;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Postgresql;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Phases;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Supervision;
 
-namespace VersionManager.Compose.Agents;
+namespace VersionManager.Recipes.Postgresql.Containers;
 
 /// <summary>Runs the recipe's hooks on two servers in other containers. It reaches them only by SQL.</summary>
 internal sealed class ServerSwitch

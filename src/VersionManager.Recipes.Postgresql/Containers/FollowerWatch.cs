@@ -4,7 +4,7 @@ using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
 
-namespace VersionManager.Compose.Agents;
+namespace VersionManager.Recipes.Postgresql.Containers;
 
 /// <summary>
 /// Does for a plain server what the daemon and the instance manager do for a guest's, while the older version follows. The

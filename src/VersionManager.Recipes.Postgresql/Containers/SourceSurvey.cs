@@ -10,17 +10,11 @@ using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
 
-namespace VersionManager.Compose.Agents;
+namespace VersionManager.Recipes.Postgresql.Containers;
 
 /// <summary>Checks the running server before anything changes. It shares that container's processes.</summary>
 internal sealed class SourceSurvey(Hook hook, Journal journal)
 {
-    public static readonly Rule ArchiveNeedsBaseBackup = Rule.Warning(
-        Harm.None,
-        "The WAL archive cannot restore across the switch.",
-        "Take a new base backup afterwards."
-    );
-
     private const string Scratch = "/tmp/survey";
 
     private readonly string _data = VolumeLayout.InContainer.Served(journal.Source);
@@ -66,7 +60,7 @@ internal sealed class SourceSurvey(Hook hook, Journal journal)
         // The restore also writes up to max_wal_size of WAL.
         long wal = session.Value<long>("SELECT pg_size_bytes(current_setting('max_wal_size'))");
         ServerDecision.Space(bytes + Math.Min(bytes, wal), Files.FreeBytes(_data)).Require();
-        hook.Report(ArchiveNeedsBaseBackup.When(settings["archive_mode"] != "off"));
+        hook.Report(ServerProfile.ArchiveNeedsBaseBackup.When(settings["archive_mode"] != "off"));
         string lines = ServerConfiguration.Settings(settings, databases);
         // After a power cut, nothing drops the copy's slots until the next run. The limit would apply to the operator's too.
         if (settings.GetValueOrDefault("max_slot_wal_keep_size") == "-1" && journal.Older.Facts.Major >= 13 && !HasSlots(session))

@@ -5,7 +5,7 @@ using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
 
-namespace VersionManager.Compose.Agents;
+namespace VersionManager.Recipes.Postgresql.Containers;
 
 /// <summary>Makes an empty cluster with the source's locale and configuration. It runs in the target's image.</summary>
 internal static class TargetSetup
