@@ -3,7 +3,7 @@
 # The classes of server cases that CI leaves out. A new class is in CI until it is listed here.
 $script:FullTierClasses = @(
     # Earlier releases. CI has the newest one's recipes, and the stored data of the others.
-    'EtcdEarlierRecipe', 'PostgresqlCompatibility', 'RedisCompatibility', 'ReleasedFollower'
+    'RedisCompatibility', 'ReleasedFollower'
     # CI has their counterparts for MariaDB.
     'MysqlCase', 'MysqlCatalog', 'MysqlDifferential', 'MysqlHostJob'
     # Programs beside PostgreSQL.

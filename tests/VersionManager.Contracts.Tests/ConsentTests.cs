@@ -7,7 +7,6 @@ public sealed class ConsentTests
     private static readonly Rule Slow = Rule.Warning(Harm.None, "It is slow.");
     private static readonly Rule Opens = Rule.Warning(Harm.Access, "It opens {port}.", "Close it.");
     private static readonly Rule Impossible = Rule.Refusal("It cannot work.");
-    private static readonly Rule EnvironmentLost = Rule.Warning(Harm.WrongResult, "Variables are lost.");
 
     [Theory]
     [InlineData("", true)]
@@ -26,12 +25,6 @@ public sealed class ConsentTests
     [Fact]
     public void Refuses_ARefusal_Always() =>
         Assert.True(Consent.Parse("Impossible,None,Loss,Access,WrongResult").Refuses(Impossible.Of()));
-
-    [Theory]
-    [InlineData("EnvironmentLost")]
-    [InlineData("VariablesLostAtImport")]
-    public void Refuses_AFindingWithTwoIds_TakesEither(string id) =>
-        Assert.False(Consent.Parse(id).Refuses(EnvironmentLost.Of()));
 
     [Fact]
     public void Judge_AHarm_NamesTheRemedyAndTheConsent() =>

@@ -46,7 +46,7 @@ public sealed partial class HarmTests
             finding =>
             {
                 IEnumerable<string> others = Harmful
-                    .Where(other => CommonId(other) != CommonId(finding))
+                    .Where(other => other.Id != finding.Id)
                     .Select(other => other.Id!)
                     .Concat(Enum.GetNames<Harm>().Except([$"{finding.Harm}"]));
                 Assert.Throws<HookException>(() => Report(finding, "VM_ACCEPT", string.Join(',', others)));
@@ -78,8 +78,6 @@ public sealed partial class HarmTests
 
         Assert.Empty(named);
     }
-
-    private static string CommonId(Finding finding) => Aliases.CommonIds.GetValueOrDefault(finding.Id!, finding.Id!);
 
     private static string Report(Finding finding, string variable, string value)
     {

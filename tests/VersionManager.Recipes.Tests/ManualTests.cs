@@ -34,9 +34,8 @@ public sealed class ManualTests
             from rule in Declared<Rule>(recipe)
             orderby rule.Severity descending, rule.Id
             let text = Regex.Replace(Regex.Replace(rule.Text, @"[|*<\\]", @"\$0"), @"\{([a-zA-Z]+)\}", "*$1*")
-            let ids = Aliases.CommonIds.TryGetValue(rule.Id, out string? common) ? $"`{common}`, `{rule.Id}`" : $"`{rule.Id}`"
             let result = rule.Harm == Harm.None ? rule.Severity.ToString().ToLowerInvariant() : $"needs consent: `{rule.Harm}`"
-            select $"| {ids} | {result} | {text} |"
+            select $"| `{rule.Id}` | {result} | {text} |"
         );
 
     [Theory]
@@ -48,14 +47,6 @@ public sealed class ManualTests
             from option in Declared<Option>(recipe)
             select $"| `{option.Name}` |{(option.Default is null ? "" : $" `{option.Default}`")} | {option.Meaning} |"
         );
-
-    [Fact]
-    public void Aliases_HaveTheSeverityOfTheirCommonId()
-    {
-        ILookup<string, Severity> rules = RecipeNames.SelectMany(Declared<Rule>).ToLookup(rule => rule.Id, rule => rule.Severity);
-
-        Assert.All(Aliases.CommonIds, pair => Assert.Contains(rules[pair.Key].Single(), rules[pair.Value]));
-    }
 
     private static void CheckTable(string page, string header, IEnumerable<string> rows)
     {

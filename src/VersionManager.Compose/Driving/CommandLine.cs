@@ -41,7 +41,10 @@ internal sealed class CommandLine
     {
         var root = new Command("vmcompose", "Upgrades PostgreSQL in a Docker Compose project to the image in its file.")
         {
-            OfService("upgrade", "Copy, verify and switch; the old version then follows. With the old image in the file, go back."),
+            OfService(
+                "upgrade",
+                "Copy, verify and switch; the old version then follows. With the old image in the file, go back."
+            ),
             OfService("status", "Show which version serves, and whether going back is quick."),
             OfService("finish", "Stop the old version, and remove everything but its data."),
         };
@@ -92,10 +95,20 @@ internal sealed class CommandLine
         };
 
     private static Option<T> Define<T>(string name, string value, string description, params string[] aliases) =>
-        new(name, aliases) { HelpName = value, Description = description, Recursive = true };
+        new(name, aliases)
+        {
+            HelpName = value,
+            Description = description,
+            Recursive = true,
+        };
 
     private static Option<bool> Flag(string name, string description, params string[] aliases) =>
-        new(name, aliases) { Description = description, Arity = ArgumentArity.Zero, Recursive = true };
+        new(name, aliases)
+        {
+            Description = description,
+            Arity = ArgumentArity.Zero,
+            Recursive = true,
+        };
 
     private static string[] Accepted(string text) =>
         text.Split(',') is var names && names.All(Consent.IsName)

@@ -51,9 +51,11 @@ internal sealed class Terminal(TextWriter output, TextWriter errors)
 
     private void RelayReport(JsonObject report)
     {
+        string activity = $"{report["activity"] ?? report["message"]}";
+        bool isComplete = report["progress"]?.ToJsonString() == "1";
         if (report["verification"] is JsonObject evidence)
             Verification = $"{evidence["items"]} rows in {evidence["objects"]} objects: {evidence["method"]}";
-        else if ($"{report["message"]}".Split(':')[0] is string activity && activity != _activity && activity != "In sync")
+        else if (activity != _activity && !isComplete)
             Say($"  {_activity = activity}");
     }
 

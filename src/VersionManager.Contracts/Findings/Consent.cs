@@ -44,7 +44,7 @@ public sealed partial class Consent
     public bool Accepts(Harm harm) => harm == Harm.None || Has(harm.ToString(), subject: null);
 
     /// <summary>Whether every finding of this rule is accepted.</summary>
-    public bool Accepts(Rule rule) => Accepts(rule.Harm) || HasId(rule.Id, subject: null);
+    public bool Accepts(Rule rule) => Accepts(rule.Harm) || Has(rule.Id, subject: null);
 
     /// <summary>Whether the finding stops the command. Every front end and recipe decides that here.</summary>
     public bool Refuses(Finding finding) => finding.Severity == Severity.Refusal || Missing(finding).Length > 0;
@@ -62,17 +62,13 @@ public sealed partial class Consent
 
     private string[] Missing(Finding finding)
     {
-        if (finding.Severity != Severity.Warning || Accepts(finding.Harm) || HasId(finding.Id!, subject: null))
+        if (finding.Severity != Severity.Warning || Accepts(finding.Harm) || Has(finding.Id!, subject: null))
             return [];
-        string id = Aliases.CommonIds.GetValueOrDefault(finding.Id!, finding.Id!);
         if (finding.Subjects is [])
-            return [id];
+            return [finding.Id!];
         IEnumerable<string> subjects = finding.Subjects.Select(Uri.EscapeDataString);
-        return [.. from subject in subjects where !HasId(finding.Id!, subject) select $"{id}:{subject}"];
+        return [.. from subject in subjects where !Has(finding.Id!, subject) select $"{finding.Id}:{subject}"];
     }
-
-    private bool HasId(string id, string? subject) =>
-        Has(id, subject) || Has(Aliases.CommonIds.GetValueOrDefault(id, id), subject);
 
     // PowerShell's users expect ids to ignore case. Subjects, such as roles, can differ only in case.
     private bool Has(string id, string? subject) =>

@@ -27,6 +27,9 @@ public sealed record Finding
     /// <summary>The objects, such as roles, that can be accepted one by one.</summary>
     public IReadOnlyList<string> Subjects { get; init; } = [];
 
+    /// <summary>The database that it is about; null if it is about a whole server.</summary>
+    public string? Database { get; init; }
+
     /// <summary>Of a refusal that consent can lift, the names that it lacks.</summary>
     public IReadOnlyList<string> AcceptWith { get; internal init; } = [];
 
@@ -48,10 +51,8 @@ public sealed record Finding
     {
         if (Id is null)
             return Message;
-        if (Severity == Severity.Note)
-            return $"{Message} [{Aliases.CommonIds.GetValueOrDefault(Id, Id)}]";
         if (AcceptWith is [])
-            return $"{Message} {Aliases.Label(Id)}";
-        return $"{Message} {FrontEnd.Current.Accept(Harm, AcceptWith)} {Aliases.Label(Id)}";
+            return $"{Message} [{Id}]";
+        return $"{Message} {FrontEnd.Current.Accept(Harm, AcceptWith)} [{Id}]";
     }
 }

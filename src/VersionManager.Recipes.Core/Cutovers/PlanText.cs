@@ -11,7 +11,7 @@ public static class PlanText
         LongestFact = 400,
         LongestSummary = 2000;
 
-    /// <summary>A line for each fact, and then all in one line, which is what earlier daemons show.</summary>
+    /// <summary>A line for each fact, and then all in one line, which is the note of a cutover or a rehearsal.</summary>
     public static IEnumerable<string> Lines(IEnumerable<Finding> facts)
     {
         List<string> all = [];

@@ -45,7 +45,7 @@ public sealed class CopyMeter(Hook hook, long total, long bytesPerSecond, Action
             {
                 _reported = now;
                 guard();
-                hook.Progress(Fraction, $"{hook.Activity}: {Describe(now)}");
+                hook.ProgressOfActivity(Fraction, Describe(now));
             }
             if (bytesPerSecond == 0)
                 return TimeSpan.Zero;

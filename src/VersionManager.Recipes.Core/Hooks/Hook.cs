@@ -62,6 +62,10 @@ public sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWrit
     public void Progress(double fraction, string message, long? lagBytes = null) =>
         Report(new JsonObject { ["progress"] = Math.Round(fraction, 3) }, message, lagBytes);
 
+    /// <summary>Reports how far <see cref="Activity"/> has got. vmcompose shows only the activity, and that once.</summary>
+    public void ProgressOfActivity(double fraction, string detail) =>
+        Report(new JsonObject { ["progress"] = Math.Round(fraction, 3), ["activity"] = Activity }, $"{Activity}: {detail}", null);
+
     /// <summary>The result of the follow hook. Operators get the message of a stalled copy as a warning.</summary>
     public void Readiness(bool isReady, string message, long? lagBytes = null, bool isStalled = false, bool needsRebuild = false)
     {

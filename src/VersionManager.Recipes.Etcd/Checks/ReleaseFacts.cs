@@ -17,7 +17,6 @@ internal sealed record Release(
     StartRecord? Start,
     bool HasOtherUser,
     bool HasSupervisor,
-    bool HasSnapshotSocket,
     bool RecordsSettings,
     bool IsActive,
     bool ManagesWrites
@@ -34,6 +33,10 @@ internal sealed record ReleaseFacts(Release Source, Release Target, bool IsForwa
         "Version {target} was not started by the etcd recipe and cannot restore a snapshot.",
         "To go back, publish its etcd with -Recipe etcd under a higher version number."
     );
+    public static readonly Rule TargetRecipeTooOld = Rule.Refusal(
+        "Version {target} has the recipe of VersionManager 0.2.0, which this one cannot switch to.",
+        TargetWithoutRecipe.Remedy
+    );
     public static readonly Rule NoSupervisor = Rule.Refusal(
         "The start command of version {version} must end with 'exec recipe/start.sh'."
     );
@@ -48,7 +51,7 @@ internal sealed record ReleaseFacts(Release Source, Release Target, bool IsForwa
         "After the switch, an alarm blocks writes to version {source}.",
         "If you go back while version {target} is down, run 'etcdctl alarm disarm'."
     );
-    public static readonly Rule NoWayBack = Rule.Warning(
+    public static readonly Rule NoRollback = Rule.Warning(
         Harm.Loss,
         "The way back will be refused, because version {source} {obstacle}.",
         "To keep it open, first restart that version with the new release's recipe, user and access rules."
@@ -58,6 +61,7 @@ internal sealed record ReleaseFacts(Release Source, Release Target, bool IsForwa
     public IEnumerable<Finding> Decide() =>
         Target.HasOtherUser ? [OtherUser.Of(Target.Version)]
         : !IsForward && !Target.HasSupervisor ? [TargetWithoutRecipe.Of(Target.Version)]
+        : !IsForward && !Target.ManagesWrites ? [TargetRecipeTooOld.Of(Target.Version)]
         : (RunsInTarget ? Target : Source) is { HasSupervisor: false } own ? [NoSupervisor.Of(own.Version)]
         : Target.IsActive ? [TargetActive.Of(Target.Version)]
         : Target.Start is null ? [StartedOnFullDisk.Of(Target.Version)]
@@ -71,9 +75,10 @@ internal sealed record ReleaseFacts(Release Source, Release Target, bool IsForwa
         string? obstacle =
             Source.HasOtherUser ? "runs as another user"
             : !Source.HasSupervisor ? "was not started by the etcd recipe"
+            : !Source.ManagesWrites ? "has the recipe of VersionManager 0.2.0"
             : hasAuthentication && Source.Start?.Token == "" ? "does not state ETCD_AUTH_TOKEN"
             : null;
         if (obstacle is not null)
-            yield return NoWayBack.Of(Source.Version, obstacle);
+            yield return NoRollback.Of(Source.Version, obstacle);
     }
 }

@@ -13,14 +13,12 @@ internal sealed record ServerFacts(
     long FreeBytes,
     int Members,
     bool HasAuthentication,
-    bool HasGateway,
     bool? IsPeerPortOpen,
     string OpenPeerUrl,
     string SourceSettings,
     string TargetSettings
 )
 {
-    public static readonly Rule NoGateway = Rule.Refusal("Version {source} needs etcd's option --enable-grpc-gateway.");
     public static readonly Rule SimpleTokens = Rule.Refusal(
         "Clients with simple authentication tokens hang after a restore.",
         "Start version {target} with ETCD_AUTH_TOKEN=jwt,... or, if your clients use certificates or log in again after a "
@@ -30,7 +28,7 @@ internal sealed record ServerFacts(
         "The database has {size} bytes, but version {target} allows {quota}.",
         "Raise ETCD_QUOTA_BACKEND_BYTES."
     );
-    public static readonly Rule NoSpaceToRestore = Rule.Refusal(
+    public static readonly Rule NoSpaceForCopy = Rule.Refusal(
         "The restore needs {needed} MiB of disk space, but {free} MiB are free."
     );
     public static readonly Rule UnrecordedSettings = Rule.Warning(
@@ -67,9 +65,6 @@ internal sealed record ServerFacts(
 
     private IEnumerable<Finding> DecideRestore(Release source, Release target, StartRecord start, bool isForward)
     {
-        // Earlier recipes ask the source through its JSON gateway.
-        if (!target.HasSnapshotSocket && !HasGateway)
-            yield return NoGateway.Of(source.Version);
         // A simple token holds a Raft index. etcd waits for that index before it rejects the token, and a restore resets it.
         if (HasAuthentication && start.Token == "")
             yield return SimpleTokens.Of(target.Version);
@@ -78,7 +73,7 @@ internal sealed record ServerFacts(
         // The snapshot, its restored copy, and two preallocated segments of the write-ahead log.
         long needed = (2 * Bytes) + (128 * MiB);
         if (FreeBytes < needed)
-            yield return NoSpaceToRestore.Of(needed / MiB, FreeBytes / MiB);
+            yield return NoSpaceForCopy.Of(needed / MiB, FreeBytes / MiB);
         // Going back restores the older release's rules, whatever they are.
         foreach (Release release in new[] { source, target }.Where(release => isForward && !release.RecordsSettings))
             yield return UnrecordedSettings.Of(release.Version);

@@ -7,7 +7,7 @@ namespace VersionManager.Recipes.Etcd.Checks;
 /// <summary>Warns of each setting that differs, and refuses unstated changes that drop a protection.</summary>
 internal static partial class SettingsComparison
 {
-    public static readonly Rule SettingDiffers = Rule.Warning(
+    public static readonly Rule SettingChanges = Rule.Warning(
         Harm.None,
         "--{flag} is {before} in version {source} and {after} in version {target}."
     );
@@ -48,7 +48,7 @@ internal static partial class SettingsComparison
         {
             if (SetByRecipe().IsMatch(name) || !Differs(source, target, name))
                 continue;
-            Finding change = SettingDiffers.Of(name, Show(source, name), from, Show(target, name), to);
+            Finding change = SettingChanges.Of(name, Show(source, name), from, Show(target, name), to);
             yield return IsHarmlessDefault(source, target, name)
                 ? DefaultsChange.Of(name, Show(source, name), Show(target, name))
                 : change;
@@ -59,7 +59,7 @@ internal static partial class SettingsComparison
                     : $" {change.Message} Start version {to} with {Settings.VariableOf(name)} set to the value that you want.";
             }
             else if (releases.IsForward && IsUnsafe(target, source, name))
-                yield return ReleaseFacts.NoWayBack.Of(from, $"does not state --{name}");
+                yield return ReleaseFacts.NoRollback.Of(from, $"does not state --{name}");
         }
         if (refused != "")
             yield return ProtectionDropped.Of(refused[1..]);

@@ -23,7 +23,7 @@ internal sealed record ExportFacts(
         "These settings affect access or durability, have changed since the import, and get the host's values: {names}.",
         "Give the host's configuration the same values before you accept this."
     );
-    public static readonly Rule ExportWithoutSystemd = Rule.Warning(
+    public static readonly Rule NoStartAtBoot = Rule.Warning(
         Harm.None,
         "The host has no systemd, so nothing starts the member after a reboot."
     );
@@ -59,7 +59,7 @@ internal sealed record ExportFacts(
             ),
         ];
         if (Service.Unit is null)
-            findings.Add(ExportWithoutSystemd.Of());
+            findings.Add(NoStartAtBoot.Of());
         if (OriginUnit is not null)
             findings.Add(Finding.Note($"{OriginUnit} stays blocked."));
         string[] start = HostService.StartCommand(account, "/", $"{folder.Target}/etcd.log", [.. options.Lines, program]);

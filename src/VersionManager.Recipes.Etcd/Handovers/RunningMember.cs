@@ -33,7 +33,7 @@ internal sealed record RunningMember(
         "Restart the member with one."
     );
     public static readonly Rule UnsupportedUrl = Rule.Refusal("The member must listen on URLs like http://ADDRESS:PORT.");
-    public static readonly Rule ProgramsNotOnHost = Rule.Refusal("The host needs etcd and etcdctl in {folder}.");
+    public static readonly Rule NoHostProgram = Rule.Refusal("The host needs etcd and etcdctl in {folder}.");
     public static readonly Rule ProgramReplaced = Rule.Refusal(
         "The member runs version {version}, but the host's {program} is another one.",
         "Restart the member first."
@@ -95,7 +95,7 @@ internal sealed record RunningMember(
         foreach (Finding finding in Programs.CheckVersion(running).Concat(HostRules.Plain(Process.Program)))
             yield return finding;
         if (!HasPrograms)
-            yield return ProgramsNotOnHost.Of(Path.GetDirectoryName(Process.Program));
+            yield return NoHostProgram.Of(Path.GetDirectoryName(Process.Program));
         else if (Version != running)
             yield return ProgramReplaced.Of(running, Process.Program);
     }

@@ -93,7 +93,7 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
             draft.Lasting.AddRange(CheckForSuite(member.Options, member.Process.Arguments, to.Version));
         else
         {
-            draft.Findings.AddRange(RunningMember.ProgramsNotOnHost.When(!HostFiles.CanExecute($"{to.File}ctl"), to.Folder));
+            draft.Findings.AddRange(RunningMember.NoHostProgram.When(!HostFiles.CanExecute($"{to.File}ctl"), to.Folder));
             (string oldHelp, string newHelp) = (
                 Programs.ReadHelp(Host.Command(from.File)),
                 Programs.ReadHelp(Host.Command(to.File))

@@ -13,7 +13,7 @@ internal sealed class SnapshotSocket(StateFolder state)
 {
     private const int LongestPath = 107;
 
-    /// <summary>Without the socket, as in earlier recipes, the supervisor fetches the snapshot itself.</summary>
+    /// <summary>Without the socket, whose path can be too long, the supervisor fetches the snapshot itself.</summary>
     public bool Exists => Fits && File.Exists(Address);
 
     private string Address => state["control/snapshot"];

@@ -27,7 +27,7 @@ internal static class StartChecks
         "By default, etcd admits only local clients, but none reaches this guest's loopback.",
         "Use -LoopbackClients, or admit every host with ETCD_LISTEN_CLIENT_URLS={url}."
     );
-    public static readonly Rule DataOutsideState = Rule.Refusal(
+    public static readonly Rule OutsideStateFolders = Rule.Refusal(
         "{path} leads to {target}, outside the state folders, where writes are lost when the guest stops.",
         "Copy the data instead of linking it."
     );
@@ -90,7 +90,7 @@ internal static class StartChecks
     public static IEnumerable<Finding> DecidePath(string path, string real, string[] folders) =>
         folders.Any(folder => $"{real}/".StartsWith($"{folder}/", StringComparison.Ordinal))
             ? []
-            : [DataOutsideState.Of(path, real)];
+            : [OutsideStateFolders.Of(path, real)];
 
     public static IEnumerable<Finding> DecideEmptyStart(string? database, string data) =>
         database is null ? [] : [IgnoredData.Of(database, data)];

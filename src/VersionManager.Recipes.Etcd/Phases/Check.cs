@@ -37,7 +37,6 @@ internal sealed class Check(VersionPair pair)
             HasOtherUser: state.Has("control")
                 && !Attempt.Succeeds(() => new Programs(pair.Hook).System("test").With("-O", state["control"]).Run()),
             HasSupervisor: state.Control.Exists,
-            HasSnapshotSocket: new SnapshotSocket(state).Exists,
             RecordsSettings: Options.RecordedIn(state.Root) is not null,
             state.IsActive,
             state.ManagesWrites
@@ -76,7 +75,6 @@ internal sealed class Check(VersionPair pair)
             Files.FreeBytes(pair.TargetState.Root),
             members,
             hasAuthentication,
-            HasGateway: _options["enable-grpc-gateway"] is not ['0' or 'f' or 'F', ..],
             IsPeerPortOpen: target.OriginOf("listen-peer-urls") == Settings.Stated ? null : pair.Source.IsRunning,
             _options.PeerUrl("0.0.0.0"),
             $"{source}",

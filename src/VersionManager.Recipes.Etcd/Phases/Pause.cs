@@ -36,7 +36,7 @@ internal sealed class Pause(VersionPair pair)
             pair.SourceState.Control.Request("stop");
         else if (pair.Source.IsRunning || Attempt.Succeeds(() => pair.Source.Clients.ReadVersion()))
             Report(() => Attempt.Require(pair.Source.BlockWrites, $"Cannot block writes to version {pair.From}.", seconds: 10));
-        // After a switch without a copy, an older recipe still has the alarm from the time when it lost its clients.
+        // No check refuses a switch without a copy, after which the recipe of 0.2.0 would keep the alarm that blocks writes.
         if (!pair.Cutover.IsForward && !pair.TargetState.ManagesWrites)
             Attempt.Require(pair.Target.AllowWrites, $"Cannot allow writes to version {pair.To}.", seconds: 30);
     }

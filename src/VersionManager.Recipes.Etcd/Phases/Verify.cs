@@ -42,8 +42,6 @@ internal sealed class Verify(VersionPair pair)
             CompareMembers(next!, address!, neighbour, pair.Cutover.RunsInTarget ? actual.Keys : expected.Keys, findings);
         // A restore forgets deletions that a running compaction has removed, and with them their revisions.
         findings.Conclude(pair.Hook, advice: actual.Keys.Revision < expected.Keys.Revision ? "Write any key and try again." : "");
-        if (!pair.TargetState.ManagesWrites)
-            _target.AllowWrites();
     }
 
     // A firewall may drop packets to the client port, and clients wait meanwhile.

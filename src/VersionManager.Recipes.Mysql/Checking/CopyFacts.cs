@@ -31,11 +31,6 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
         Harm.None,
         "A rollback that copies everything will be refused. {reason}"
     );
-    public static readonly Rule OlderRecipeLacksDefiners = Rule.Warning(
-        Harm.None,
-        "The older release has the recipe of 0.4.0, so a rollback that copies everything can fail at these views: {views}.",
-        "Drop them before such a rollback, and create them again afterwards."
-    );
     public static readonly Rule LogicalCopyImpossible = Rule.Refusal(
         "The copy is logical, because {reason}. It cannot take {objects}"
     );
@@ -85,7 +80,7 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
     public List<Finding> Check()
     {
         string[] limits = Limits?.Describe() ?? [];
-        List<Finding> findings = [.. OlderRecipeLacksDefiners.IfAny(Limits?.NeedDefiners ?? []), .. Following?.Check() ?? []];
+        List<Finding> findings = [.. Following?.Check() ?? []];
         if (Copy?.Obstacle is not string obstacle)
             findings.AddRange(limits.Select(limit => RollbackCannotCopy.Of(limit)));
         else if (limits is not [])

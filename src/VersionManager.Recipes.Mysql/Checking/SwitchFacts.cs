@@ -15,6 +15,10 @@ internal sealed record SwitchFacts(List<Finding> Findings, string? ReasonToCopy 
         "Version {version} has not responded for {seconds} s.",
         "If it stays frozen, restart it."
     );
+    public static readonly Rule TargetRecipeTooOld = Rule.Refusal(
+        "Version {version} has a recipe from before VersionManager 0.6.0, which this one cannot switch to.",
+        "To go back, load a dump into a new application with that server."
+    );
 
     private const int CatchUpSeconds = 3;
 
@@ -25,6 +29,10 @@ internal sealed record SwitchFacts(List<Finding> Findings, string? ReasonToCopy 
         : $"but a rollback would copy everything: {ReasonToCopy}";
 
     public Finding[] Check() => [.. Findings, .. RollbackWaits.When(Delay is not null, Delay?.TrimEnd('.'))];
+
+    /// <summary>Older managers neither continue the binary log's numbers nor keep their data until a copy is verified.</summary>
+    public static Finding[] CheckRecipe(string version, StateFolder target) =>
+        TargetRecipeTooOld.When(target.HasOldRecipe, version);
 
     /// <summary>This precedes all other questions to the older version, which would wait.</summary>
     public static Finding[] CheckResponse(string version, bool isFrozen) =>

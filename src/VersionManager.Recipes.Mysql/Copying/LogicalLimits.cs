@@ -18,14 +18,6 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
         $"SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'VIEW' "
         + $"AND table_schema {Catalog.OfUsers}";
 
-    // The server stores a view with quoted names. A new server has only root's account.
-    private const string OnOthersObjects = $"""
-        SELECT DISTINCT {Catalog.TableName} FROM information_schema.views JOIN (
-            SELECT CONCAT('`', table_schema, '`.`', table_name, '`') name, definer, security_type FROM information_schema.views
-            UNION SELECT CONCAT('`', name, '`('), definer, security_type FROM mysql.proc) used ON INSTR(view_definition, name)
-        WHERE table_schema {Catalog.OfUsers} AND used.security_type = 'DEFINER' AND used.definer <> 'root@localhost'
-        """;
-
     // MySQL's own tables share one tablespace.
     private const string ForeignTables = $"""
         SELECT CONCAT(table_schema, '.', table_name) FROM ({Catalog.SystemTables}) t
@@ -44,9 +36,6 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
             {InvokerViews.Skip}
         """;
 
-    /// <summary>The views that the older version's recipe would create before the accounts that they need.</summary>
-    public List<string> NeedDefiners { get; init; } = [];
-
     /// <summary>Of JSON columns, it reads only the first rows.</summary>
     public static LogicalLimits Observe(ServerPair servers)
     {
@@ -61,17 +50,9 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
                         .Select(row => new TableCopy(source, source, row[0], row[1]).FindTypedJson(10_000))
                         .OfType<string>(),
                 ];
-        (string foreign, string? needDefiners) = source.Dialect.Choose<(string, string?)>(
-            () => (ForeignTables, null),
-            () => (ForeignInMariaDb, OnOthersObjects)
-        );
-        StateFolder older = servers.Cutover.IsForward ? servers.SourceState : servers.TargetState;
-        bool copiesDefiners = StateFolder.Load(older.Login).ContainsKey(StateFolder.CopiesDefiners);
+        string foreign = source.Dialect.Choose(() => ForeignTables, () => ForeignInMariaDb);
         string skip = InvokerViews.AreUsed(source) ? InvokerViews.Skip : "";
-        return new(FindBrokenViews(source, skip), source.Column(foreign), ColumnProbe.FindFourBytes(source), json)
-        {
-            NeedDefiners = copiesDefiners || needDefiners is null ? [] : source.Column(needDefiners),
-        };
+        return new(FindBrokenViews(source, skip), source.Column(foreign), ColumnProbe.FindFourBytes(source), json);
     }
 
     /// <summary>Each limit with its objects and a remedy.</summary>

@@ -7,7 +7,7 @@ namespace VersionManager.Recipes.Mysql.Copying;
 /// <summary>Decides which variables the target gets from the source, and names those that still differ.</summary>
 internal sealed record SettingFacts(Variables Source, Variables Target, bool IsForward)
 {
-    public static readonly Rule RemovedVariable = Rule.Warning(
+    public static readonly Rule SettingDropped = Rule.Warning(
         Harm.None,
         "Version {target} has no variable {name}, which is set in {source}."
     );
@@ -60,7 +60,7 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
         bool IsOfPlugin(string name) =>
             name.Contains('.') || installed.Any(plugin => name.StartsWith(plugin, StringComparison.OrdinalIgnoreCase));
         foreach (string name in stated.Intersect(Source.Now.Keys).Except(Target.Now.Keys).Where(name => !IsOfPlugin(name)))
-            yield return RemovedVariable.Of(Target.Version, name, Source.Version);
+            yield return SettingDropped.Of(Target.Version, name, Source.Version);
         foreach (string name in ChangedByRelease().Intersect(Source.Saved.Keys))
             yield return PersistedOverride.Of(name);
         // The activation gives them the source's values, but only until the next restart.

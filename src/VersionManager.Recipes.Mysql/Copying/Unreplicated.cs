@@ -46,7 +46,7 @@ internal static class Unreplicated
         CopyEvents(source, target);
     }
 
-    /// <summary>Restores the defaults that a full copy has rounded, also one by an earlier release's recipe.</summary>
+    /// <summary>Restores the defaults that a full copy has rounded.</summary>
     public static void CopyFloatDefaults(Session source, Session target)
     {
         List<(string Schema, string Table, string Column, string Value)> originals = FloatDefaults.Read(source);

@@ -66,7 +66,7 @@ internal static class ImportRules
         "Only port {port} stays open, and not that of the X Protocol or of administrators.",
         "Move their clients to it. Then set mysqlx = OFF, remove admin_address or extra_port, and restart the server."
     );
-    public static readonly Rule EnvironmentLost = Rule.Warning(
+    public static readonly Rule VariablesLostAtImport = Rule.Warning(
         Harm.None,
         "Only the imported version keeps the server's LD_PRELOAD.",
         "If later versions need that library, set the variable in their releases."
@@ -179,7 +179,7 @@ internal static class ImportRules
         else if (facts.Listeners > 1)
             yield return Finding.Note("The port of the X Protocol closes. No client has used it since the server's start.");
         if (facts.Environment.Any(name => name is "LD_PRELOAD"))
-            yield return EnvironmentLost.Of();
+            yield return VariablesLostAtImport.Of();
         int wanted = int.Parse(globals["max_connections"], CultureInfo.InvariantCulture);
         int possible = GuestTasks - RecipeTasks - facts.OwnThreads;
         if (wanted > possible && globals["thread_handling"] == "one-thread-per-connection")

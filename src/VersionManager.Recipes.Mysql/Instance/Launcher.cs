@@ -115,7 +115,6 @@ internal abstract class Launcher(Options options)
                 ["origin"] = origin,
                 ["serverId"] = id,
                 ["version"] = options.Hook.Require("VM_VERSION"),
-                [StateFolder.CopiesDefiners] = "yes",
                 [StateFolder.TakesOverFiles] = "yes",
                 ["logState"] = $"{logs.BinaryLogState}",
             }

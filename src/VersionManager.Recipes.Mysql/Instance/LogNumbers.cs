@@ -19,19 +19,12 @@ internal sealed class LogNumbers(StateFolder state, Session server)
         "The earlier binary logs of this version are now {files}, and do not expire.",
         "Delete them when you no longer need them."
     );
-    public static readonly Rule OlderRecipeReusesLogNumbers = Rule.Warning(
-        Harm.None,
-        "The older release has the recipe of 0.5.0 or earlier, so its binary logs can have the same names as the newer one's.",
-        "If a job archives them, give it a new folder."
-    );
 
     private const string KeptPrefix = "before-switch.";
 
     private readonly string _base = server.Global("log_bin_basename");
 
     private string Folder => Path.GetDirectoryName(_base)!;
-
-    public static Finding[] Check(bool isSupported) => OlderRecipeReusesLogNumbers.When(!isSupported);
 
     public static long Current(Session server) => NumberOf(server.LogStatus[0][0]);
 

@@ -54,7 +54,7 @@ internal sealed class Check(ServerPair servers)
             .. VersionFacts.Observe(servers).Check(),
             .. RoleFacts.Observe(servers.Source, servers.Cutover.Members).Check(),
             .. StoredPrograms.Check(servers),
-            .. LogNumbers.Check(servers.TargetTakesOverFiles),
+            .. SwitchFacts.CheckRecipe(servers.Cutover.To, servers.TargetState),
         ];
         if (findings.Exists(PreventsOtherChecks))
             return new(findings);
@@ -70,6 +70,7 @@ internal sealed class Check(ServerPair servers)
     private Decision Decide(CopyHistory history)
     {
         Hook hook = servers.Hook;
+        SwitchFacts.CheckRecipe(servers.Cutover.To, servers.TargetState).Require();
         if (!servers.Cutover.IsForward)
             SwitchFacts.CheckResponse(servers.Cutover.To, servers.TargetServer.IsFrozen()).Require();
         servers.RepairAccounts();

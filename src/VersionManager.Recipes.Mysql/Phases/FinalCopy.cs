@@ -46,7 +46,7 @@ internal sealed class FinalCopy(ServerPair servers, CancellationToken killed)
         long last = LogNumbers.Current(servers.Source);
         if (servers.Cutover.RunsInTarget)
             servers.Hook.Report(new LogNumbers(servers.TargetState, servers.Target).ContinueAfter(last));
-        else if (servers.TargetTakesOverFiles)
+        else
             servers.TargetState.Send(ManagerCommands.ContinueLog, servers.Hook.With(ManagerCommands.LogNumber, $"{last}"));
     }
 

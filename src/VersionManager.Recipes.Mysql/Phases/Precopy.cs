@@ -53,11 +53,8 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
         else
             Channel.ToPrimary(servers.Target).Remove();
         Channel.ToOtherVersion(servers.Target).Rotate();
-        if (servers.TargetTakesOverFiles)
-        {
-            Hook request = _hook.With(ManagerCommands.LogNumber, $"{LogNumbers.Current(servers.Source)}");
-            servers.TargetState.Send(ManagerCommands.TakeOverFiles, Certificates.AddTo(request, servers.SourceState.Data));
-        }
+        Hook request = _hook.With(ManagerCommands.LogNumber, $"{LogNumbers.Current(servers.Source)}");
+        servers.TargetState.Send(ManagerCommands.TakeOverFiles, Certificates.AddTo(request, servers.SourceState.Data));
         new Options(_hook).State.Send(ManagerCommands.Prepare, _hook);
         new UnloggedWrites(servers).AssertNone();
         CompareLatest(repaired);
@@ -221,11 +218,7 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
     {
         const int Rotations = 100;
         long number = LogNumbers.Current(servers.Source) - Rotations / 2;
-        if (
-            servers.Dialect != Dialect.MariaDb
-            || !servers.TargetTakesOverFiles
-            || LogNumbers.Current(servers.Target) + Rotations > number
-        )
+        if (servers.Dialect != Dialect.MariaDb || LogNumbers.Current(servers.Target) + Rotations > number)
             return false;
         servers.TargetState.Send(ManagerCommands.ReserveLog, _hook.With(ManagerCommands.LogNumber, $"{number}"));
         return true;

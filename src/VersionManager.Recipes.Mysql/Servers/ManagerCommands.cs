@@ -21,13 +21,13 @@ internal static class ManagerCommands
     public const string Password = "source:password";
     public const string Lineage = "source:lineage";
 
-    /// <summary>Set if KeepCopy or RevertCopy will follow a Rebuild. Earlier managers ignore it, and get neither.</summary>
+    /// <summary>Set if KeepCopy or RevertCopy will follow a Rebuild.</summary>
     public const string AwaitsVerdict = "copy:awaits-verdict";
 
     // The variables of ReserveLog, TakeOverFiles and ContinueLog.
     public const string LogNumber = "log:number";
     public const string FilePrefix = "file:";
 
-    /// <summary>The plan's method. Managers up to 0.4.0 ignore it: they only get rollbacks, which are logical.</summary>
+    /// <summary>The plan's method.</summary>
     public const string Method = "copy:method";
 }

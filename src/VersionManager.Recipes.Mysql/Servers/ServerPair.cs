@@ -46,8 +46,6 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
 
     public Role SourceRole => File.Exists(SourceState.Fence) ? Role.Load(SourceState) : Role.Of(Source);
 
-    public bool TargetTakesOverFiles => StateFolder.Load(TargetState.Login).ContainsKey(StateFolder.TakesOverFiles);
-
     public bool TargetHasCopy => Files.ReadOrEmpty(TargetState.Lineage) == File.ReadAllText(SourceState.Lineage);
 
     /// <summary>Why replication cannot make the target equal to the source, or null if it can.</summary>

@@ -9,10 +9,7 @@ namespace VersionManager.Recipes.Mysql.Servers;
 /// <summary>A version's data directory. The recipe's files are in a hidden subfolder, which InnoDB does not scan.</summary>
 internal sealed class StateFolder(string data)
 {
-    /// <summary>A field of <see cref="Login"/> that recipes up to 0.4.0 lack.</summary>
-    public const string CopiesDefiners = "copiesDefiners";
-
-    /// <summary>One that recipes up to 0.5.0 lack. They have no commands for binary logs and certificates.</summary>
+    /// <summary>A field of <see cref="Login"/> that recipes before 0.6.0 lack.</summary>
     public const string TakesOverFiles = "takesOverFiles";
 
     public string Data => data;
@@ -36,6 +33,8 @@ internal sealed class StateFolder(string data)
     public string Fence => this["fence"];
 
     public string Login => this["login"];
+
+    public bool HasOldRecipe => File.Exists(Login) && !Load(Login).ContainsKey(TakesOverFiles);
 
     /// <summary>The options that the server's configuration states.</summary>
     public string Stated => this["options"];

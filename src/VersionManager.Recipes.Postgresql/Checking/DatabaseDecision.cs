@@ -92,7 +92,13 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
             .Select(alike => alike.First() with { Message = string.Join("; ", alike.Select(finding => finding.Message)) })
             .Concat(Expressions())
             .Concat(Notes())
-            .Select(finding => finding with { Message = $"in database {database.Name}, {finding.Message}" });
+            .Select(finding =>
+                finding with
+                {
+                    Message = $"in database {database.Name}, {finding.Message}",
+                    Database = database.Name,
+                }
+            );
 
     private static string Some(IEnumerable<string> names) =>
         string.Join(" and ", names.Distinct().Order(StringComparer.Ordinal).Take(5));

@@ -14,7 +14,7 @@ internal static class RebuildDecision
     );
     public static readonly Rule RebuildFailed = Rule.Refusal(
         "The rebuild of version {version} has failed: {error}.",
-        $"Run {FrontEnd.Current.Rebuild} again."
+        $"{FrontEnd.Current.Rebuild} starts another."
     );
     public static readonly Rule RollbackWillBeRefused = Rule.Warning(Harm.None, "A rollback will be refused: {cause}");
 
@@ -36,7 +36,7 @@ internal static class RebuildDecision
         SettingsDecision.HostSocketCloses,
         StandbyDecision.ApplyDelay,
         StandbyDecision.PhysicalSlotLost,
-        StandbyDecision.ReplicaCannotFollow,
+        StandbyDecision.ForeignReplica,
     ];
 
     public static Finding[] Obstacles(string older, string? obstacle, bool hasOtherCopy) =>
@@ -46,11 +46,7 @@ internal static class RebuildDecision
     public static Finding Relax(Finding finding)
     {
         if (finding.Id == DatabaseDecision.StoredLexemes.Id)
-            return Finding.Note(finding.Message);
+            return Finding.Note(finding.Message) with { Database = finding.Database };
         return OfSwitchOnly.Any(rule => rule.Id == finding.Id) ? RollbackWillBeRefused.Of(finding.Message) : finding;
     }
-
-    /// <summary>The steps that a rebuild shares with a switch end their errors with the advice to repeat that.</summary>
-    public static Finding Failure(string older, string error) =>
-        RebuildFailed.Of(older, error.Replace(" Switch again.", "").Replace(", and switch again", "").TrimEnd('.'));
 }

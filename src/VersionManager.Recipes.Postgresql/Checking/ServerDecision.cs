@@ -10,8 +10,8 @@ namespace VersionManager.Recipes.Postgresql.Checking;
 /// <summary>Judges what belongs to no database: limits, roles, and the settings of ALTER SYSTEM.</summary>
 internal sealed partial class ServerDecision(PrimaryFacts facts)
 {
-    public static readonly Rule UnsupportedMajor = Rule.Refusal(
-        "Version {version} is PostgreSQL {major}.",
+    public static readonly Rule UnsupportedVersion = Rule.Refusal(
+        "{server} is PostgreSQL {major}.",
         "The recipe upgrades 12 or newer to 15 or newer."
     );
     public static readonly Rule WalLevelTooLow = Rule.Refusal("set wal_level = logical on the source, and restart it");
@@ -86,7 +86,7 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
     private readonly TargetFacts _target = facts.Target;
 
     public static Finding[] Version(string version, int major, bool isNewer) =>
-        UnsupportedMajor.When(major < (isNewer ? 15 : 12), version, major);
+        UnsupportedVersion.When(major < (isNewer ? 15 : 12), $"Version {version}", major);
 
     public static Finding[] Space(long needed, long free) =>
         NoSpaceForCopy.When(needed > free, CopyMeter.Size(needed), CopyMeter.Size(free));

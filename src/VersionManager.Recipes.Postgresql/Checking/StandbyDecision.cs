@@ -29,13 +29,13 @@ internal static class StandbyDecision
         "the source is a standby",
         "(make its primary a member of a clustered application)"
     );
-    public static readonly Rule SourceNotStreaming = Rule.Refusal(
+    public static readonly Rule NotReplicating = Rule.Refusal(
         "the standby of version {version} does not stream from its primary"
     );
-    public static readonly Rule TargetNotStreaming = Rule.Refusal(SourceNotStreaming.Text, "({action})");
+    public static readonly Rule TargetNotStreaming = Rule.Refusal(NotReplicating.Text, "({action})");
     public static readonly Rule DataNotReplaceable = Rule.Refusal("{obstacle}, so the recipe cannot replace the data directory");
     public static readonly Rule PhysicalSlotLost = Rule.Refusal("replication slot {name} would lose its position", "(drop it)");
-    public static readonly Rule ReplicaCannotFollow = Rule.Refusal(
+    public static readonly Rule ForeignReplica = Rule.Refusal(
         "replica {name} at {address} cannot follow the target",
         "(stop it, or make its host a member of a clustered application)"
     );
@@ -64,7 +64,7 @@ internal static class StandbyDecision
             ],
             { Source: ServerRole.Primary } => [RolesDiffer.Of("target", "source", Action("switch over", "fail over"))],
             { Members: < 2 } => [SourceIsLoneStandby.Of()],
-            { Source: ServerRole.Disconnected } => [SourceNotStreaming.Of(request.From)],
+            { Source: ServerRole.Disconnected } => [NotReplicating.Of(request.From)],
             _ when request.IsForward => DataNotReplaceable.When(facts.Obstacle is not null, facts.Obstacle),
             { Target: ServerRole.Primary } => [RolesDiffer.Of("source", "target", Action("switch over", "fail over"))],
             { Target: ServerRole.Disconnected } => [TargetNotStreaming.Of(request.To, Action("reinitialize it", "rebuild it"))],
@@ -85,7 +85,7 @@ internal static class StandbyDecision
             .. from slot in facts.Slots
             where !isManaged && !following.Exists(replica => replica.Pid == slot.Pid)
             select PhysicalSlotLost.Of(slot.Name),
-            .. facts.Replicas.Except(following).Select(replica => ReplicaCannotFollow.Of(replica.Name, replica.Address)),
+            .. facts.Replicas.Except(following).Select(replica => ForeignReplica.Of(replica.Name, replica.Address)),
             .. SynchronousWildcard.When(!isManaged && facts.SynchronousNames.Contains('*')),
             .. ApplyDelay.When(facts.IsStandby && facts.ApplyDelay != "0"),
         ];

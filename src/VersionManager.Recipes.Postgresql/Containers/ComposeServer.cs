@@ -12,16 +12,16 @@ namespace VersionManager.Recipes.Postgresql.Containers;
 public sealed class ComposeServer : IComposeServer
 {
     public IReadOnlyList<Option> Options =>
-    [
-        Variable.AcceptChanges,
-        Variable.BlockDdl,
-        Variable.CopyJobs,
-        Variable.CopyRate,
-        Variable.PauseCopy,
-        Variable.ReverseReplication,
-        Variable.RollbackWal,
-        Variable.VerifyRate,
-    ];
+        [
+            Variable.AcceptChanges,
+            Variable.BlockDdl,
+            Variable.CopyJobs,
+            Variable.CopyRate,
+            Variable.PauseCopy,
+            Variable.ReverseReplication,
+            Variable.RollbackWal,
+            Variable.VerifyRate,
+        ];
 
     // This object is created before the front end is known, whose words the rules contain.
     private ServerSwitch Switch => field ??= new();

@@ -98,7 +98,7 @@ internal sealed record Baseline(List<string> Shared, List<Baseline.Template> Tem
 }
 
 /// <summary>The source has changed in a way that replication does not carry.</summary>
-internal sealed class ChangeException(string change) : HookException($"Changed during the copy: {change}. Switch again.")
+internal sealed class ChangeException(string change) : HookException($"Changed during the copy: {change}. Try again.")
 {
     public string Change => change;
 }

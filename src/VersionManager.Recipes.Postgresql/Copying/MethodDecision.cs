@@ -7,7 +7,7 @@ namespace VersionManager.Recipes.Postgresql.Copying;
 internal static class MethodDecision
 {
     public static readonly Rule PhysicalCopyImpossible = Rule.Refusal("POSTGRES_COPY_METHOD is physical, but {obstacle}.");
-    public static readonly Rule SlowerCopy = Rule.Warning(
+    public static readonly Rule CopyIsLogical = Rule.Warning(
         Harm.None,
         "The copy is a dump and restore, which is slower than pg_upgrade, because {obstacle}."
     );
@@ -54,7 +54,7 @@ internal static class MethodDecision
     }
 
     public static Finding[] Upgrade(string method, string? obstacle) =>
-        (method == "physical" ? PhysicalCopyImpossible : SlowerCopy).When(obstacle is not null, obstacle);
+        (method == "physical" ? PhysicalCopyImpossible : CopyIsLogical).When(obstacle is not null, obstacle);
 
     /// <summary>What an upgrade's plan says of its rollback. The space is that of the target once it has the copy.</summary>
     public static Finding WayBack(string older, string? obstacle, string? bug, FollowerSpace space)

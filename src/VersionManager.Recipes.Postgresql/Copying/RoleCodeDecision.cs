@@ -46,7 +46,8 @@ internal sealed class RoleCodeDecision(CopyFacts facts, CopyMethod method)
             + $"accept {string.Join(',', roles.Select(role => $"{CodeRunsAsSuperuser.Id}:{Uri.EscapeDataString(role)}"))})";
     }
 
-    public IEnumerable<Finding> Findings() => facts.Code.GroupBy(code => code.Database).SelectMany(Judge);
+    public IEnumerable<Finding> Findings() =>
+        facts.Code.GroupBy(code => code.Database).SelectMany(Judge, (code, finding) => finding with { Database = code.Key });
 
     /// <summary>What only the way back will refuse. The operator should know that before the upgrade.</summary>
     public IEnumerable<Finding> RollbackFindings()

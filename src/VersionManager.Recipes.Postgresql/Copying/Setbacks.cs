@@ -8,7 +8,7 @@ internal static class Setbacks
     public static readonly Rule RoleRejected = Rule.Refusal("Version {version} rejects a role's definition: {error}");
     public static readonly Rule DefinitionRejected = Rule.Refusal(
         "Version {version} rejects a definition in database {name}: {error}.",
-        "Change or drop it in the source, and switch again."
+        "Change or drop it in the source, and try again."
     );
     public static readonly Rule TrialSkipped = Rule.Fact(
         PlanTopic.Copy,
@@ -46,11 +46,4 @@ internal static class Setbacks
         "The unused scope {name} stays in Patroni's configuration store: {error}"
     );
     public static readonly Rule BackgroundTaskFailed = Rule.Warning(Harm.None, "A background task failed: {error}");
-
-    /// <summary>The errors of the recipe's own check of extensions bring their remedy.</summary>
-    public static Finding Rejection(string version, string database, string error)
-    {
-        bool hasRemedy = error.Contains("POSTGRES_COPY_METHOD", StringComparison.Ordinal);
-        return (hasRemedy ? DefinitionRejected with { Remedy = null } : DefinitionRejected).Of(version, database, error);
-    }
 }

@@ -92,8 +92,7 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
         ];
         Concurrently.ForEach(parts, servers.Options.CopyJobs, part => CopyData(part, meter));
 
-        string activity = servers.Hook.Activity!;
-        servers.Hook.Progress(meter.Fraction, $"{activity}: building indexes");
+        servers.Hook.ProgressOfActivity(meter.Fraction, "building indexes");
         using RunningTool loader = withRoutines.With("--file=-").Start();
         loader.Write(Asynchronous);
         Tool source = WithRoutines(SourcePsql.Set("of_owners", $"{{{string.Join(',', owned.Select(each => each.Relation))}}}"))

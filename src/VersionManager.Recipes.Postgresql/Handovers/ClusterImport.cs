@@ -13,11 +13,11 @@ internal static partial class ClusterImport
     public const string Pgpass = $"{HostPaths.Home}/.pgpass";
     private const string Standby = "Cannot import this server: it is a standby ";
 
-    public static readonly Rule DisconnectedStandby = Rule.Refusal(Standby + "that is not streaming from a primary.");
+    public static readonly Rule ReplicaDisconnected = Rule.Refusal(Standby + "that is not streaming from a primary.");
     public static readonly Rule PrimaryOnOtherPort = Rule.Refusal(Standby + "of a server on another port.");
     public static readonly Rule PrimaryOnSameHost = Rule.Refusal(Standby + "of a server on the same host.");
-    public static readonly Rule StandbyWithReplicas = Rule.Refusal(Standby + "with replicas of its own.");
-    public static readonly Rule StandbyDiffers = Rule.Refusal(
+    public static readonly Rule CascadingReplica = Rule.Refusal(Standby + "with replicas of its own.");
+    public static readonly Rule ReplicaDiffers = Rule.Refusal(
         "A cluster has one release, but this standby differs from its primary in: {names}.",
         "Make them alike, and reload or restart the servers."
     );
@@ -61,13 +61,13 @@ internal static partial class ClusterImport
         ServerFacts server = facts.Server;
         if (server.IsStandby)
         {
-            draft.AddIf(server.Receiver?.Status != "streaming", DisconnectedStandby);
+            draft.AddIf(server.Receiver?.Status != "streaming", ReplicaDisconnected);
             draft.AddIf(server.Receiver?.Port is { } port && port != server["port"], PrimaryOnOtherPort);
             draft.AddIf(
                 server.Receiver?.Host is ['/', ..] or ['1', '2', '7', '.', ..] or "localhost" or "::1",
                 PrimaryOnSameHost
             );
-            draft.AddIf(server.Streams > 0, StandbyWithReplicas);
+            draft.AddIf(server.Streams > 0, CascadingReplica);
         }
         if (facts.Standbys == 0)
             return;
@@ -114,7 +114,7 @@ internal static partial class ClusterImport
         List<string> different = [.. lines.Select(line => line.Split('=')[0]).Distinct().Order(StringComparer.Ordinal)];
         draft.AddIf(different.Remove("~synchronous"), SynchronousNamesAdopted);
         draft.AddIf(different.Remove("~own_rules"), OwnRulesAdopted);
-        draft.AddIf(different.Count > 0, StandbyDiffers, different);
+        draft.AddIf(different.Count > 0, ReplicaDiffers, different);
         draft.Note("This standby is imported before its primary, and gets the same release.");
     }
 

@@ -2,15 +2,13 @@ using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Units;
+using VersionManager.Recipes.Postgresql.Checking;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
 /// <summary>Decides whether and how a server is imported.</summary>
 internal static partial class ImportPlan
 {
-    public static readonly Rule TooOldToImport = Rule.Refusal(
-        "Cannot import this server: the recipe needs PostgreSQL 12 or newer."
-    );
     public static readonly Rule NotTheCreator = Rule.Refusal(
         "Cannot import this server: POSTGRES_USER must be {role}, who created it."
     );
@@ -49,7 +47,8 @@ internal static partial class ImportPlan
         "Move it to a file that only the server reads, such as a passfile or the archiver's own configuration."
     );
 
-    public static IEnumerable<Finding> CheckVersion(ServerFacts server) => server.Version < 120000 ? [TooOldToImport.Of()] : [];
+    public static IEnumerable<Finding> CheckVersion(ServerFacts server) =>
+        ServerDecision.UnsupportedVersion.When(server.Version < 120000, "This server", server.Version / 10000);
 
     public static (HostPlan Plan, List<Finding> Findings) Decide(ImportFacts facts)
     {

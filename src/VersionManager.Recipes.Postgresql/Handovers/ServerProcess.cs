@@ -19,12 +19,12 @@ internal sealed record ServerProcess(
     PatroniProcess? Patroni
 )
 {
-    public static readonly Rule NoServerInUnit = Rule.Refusal(
+    public static readonly Rule UnitNotRunning = Rule.Refusal(
         "{unit} has no running server.",
         "Name the unit of one server, such as postgresql@15-main.service."
     );
     public static readonly Rule NoServerInPatroni = Rule.Refusal("The Patroni of {unit} runs no server.");
-    public static readonly Rule NoServerOnPort = Rule.Refusal("No server listens on port {port}.");
+    public static readonly Rule NoServerAtPort = Rule.Refusal("No server listens on port {port}.");
     public static readonly Rule OtherProgram = Rule.Refusal("Process {id} is {program}, not a PostgreSQL server.");
     public static readonly Rule DataContainsHome = Rule.Refusal(
         $"The data directory is {{data}}. Only one below or beside {HostPaths.Home} is supported."
@@ -71,8 +71,8 @@ internal sealed record ServerProcess(
 
     public static IEnumerable<Finding> CheckSearch(string? unit, string? port, bool hasPatroni, bool isFound) =>
         isFound ? []
-        : unit is null ? [NoServerOnPort.Of(port)]
-        : [(hasPatroni ? NoServerInPatroni : NoServerInUnit).Of(unit)];
+        : unit is null ? [NoServerAtPort.Of(port)]
+        : [(hasPatroni ? NoServerInPatroni : UnitNotRunning).Of(unit)];
 
     public IEnumerable<Finding> Check() =>
         Path.GetFileName(Program) != "postgres" ? [OtherProgram.Of(Id, Program)]

@@ -11,7 +11,7 @@ internal static partial class StartDecision
         "The release's user cannot read its {file}.",
         "Make that file readable by all users, and make the release again."
     );
-    public static readonly Rule NoSuperuserPassword = Rule.Refusal(
+    public static readonly Rule NoRootPassword = Rule.Refusal(
         "The superuser needs a password.",
         $"Set the secret POSTGRES_PASSWORD with {FrontEnd.Current.SetOption}."
     );
@@ -85,7 +85,7 @@ internal static partial class StartDecision
 
     public static Finding[] Password(string password, string method, bool isImported) =>
         [
-            .. NoSuperuserPassword.When(password == "" && !isImported && method != "trust"),
+            .. NoRootPassword.When(password == "" && !isImported && method != "trust"),
             .. PasswordLineBreak.When(password.AsSpan().ContainsAny('\r', '\n')),
         ];
 

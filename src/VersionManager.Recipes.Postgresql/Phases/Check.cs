@@ -58,7 +58,7 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
 
     /// <summary>Only the first warnings are shown, and those of many databases must not displace the server's.</summary>
     public static IEnumerable<Finding> ServerFirst(IEnumerable<Finding> findings) =>
-        findings.OrderBy(each => each.Message.StartsWith("in database ", StringComparison.Ordinal));
+        findings.OrderBy(each => each.Database is not null);
 
     private CopyMethod Examine()
     {

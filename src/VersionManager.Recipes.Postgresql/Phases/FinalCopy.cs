@@ -13,7 +13,7 @@ namespace VersionManager.Recipes.Postgresql.Phases;
 /// <summary>Completes the copy while clients wait. Its sessions can be opened before the pause.</summary>
 internal sealed class FinalCopy : IDisposable
 {
-    public const string RolesChanged = "The roles of the servers changed during the copy. Switch again.";
+    public const string RolesChanged = "The roles of the servers changed during the copy. Try again.";
 
     // Further databases connect during the pause, so that the recipe takes few of the servers' connections.
     private const int Concurrency = 8;
@@ -97,7 +97,7 @@ internal sealed class FinalCopy : IDisposable
     public static FinalCopy Open(ServerPair servers, bool warmsUp, CancellationToken killed = default) =>
         new(
             servers,
-            CopyPlan.Load(servers) ?? throw new HookException("The pre-copy of this cutover is incomplete. Switch again."),
+            CopyPlan.Load(servers) ?? throw new HookException("The pre-copy of this cutover is incomplete. Try again."),
             warmsUp,
             killed
         );
@@ -220,7 +220,7 @@ internal sealed class FinalCopy : IDisposable
         if (!JsonNode.DeepEquals(JsonNode.Parse(copied), PatroniCluster.ConfigurationOf(_source)))
             throw new ChangeException("Patroni's dynamic configuration");
         if (Standby.Synchronous(_target) < Standby.Synchronous(_source))
-            throw new HookException("The target has lost a synchronous standby. Switch again.");
+            throw new HookException("The target has lost a synchronous standby. Try again.");
     }
 
     private T Keep<T>(T session)

@@ -58,7 +58,8 @@ internal sealed class Rebuild
         catch (HookException error)
         {
             RemoveLeftovers();
-            throw new HookException($"{RebuildDecision.Failure(_servers.Cutover.To, error.Message)}", error.InnerException);
+            string cause = error.Message.TrimEnd('.');
+            throw new HookException($"{RebuildDecision.RebuildFailed.Of(_servers.Cutover.To, cause)}", error.InnerException);
         }
     }
 

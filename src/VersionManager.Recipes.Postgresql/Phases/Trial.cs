@@ -133,7 +133,10 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         }
         catch (HookException error)
         {
-            throw new HookException($"{Setbacks.Rejection(_target.Version, database.Name, error.Message)}", error.InnerException);
+            throw new HookException(
+                $"{Setbacks.DefinitionRejected.Of(_target.Version, database.Name, error.Message)}",
+                error.InnerException
+            );
         }
     }
 

@@ -91,7 +91,7 @@ internal sealed class ServerPair(Options options)
         void Guard()
         {
             if (WatchedFolders.Select(Files.FreeBytes).Append(FreeBytes(target)).Min() is < 64 << 20 and long free)
-                throw new HookException($"Only {CopyMeter.Size(free)} of disk space are left. Free some, and switch again.");
+                throw new HookException($"Only {CopyMeter.Size(free)} of disk space are left. Free some, and try again.");
         }
         return new CopyMeter(Hook, bytes, limitsRate ? (long)options.CopyRate << 20 : 0, Guard, TimeProvider.System);
     }

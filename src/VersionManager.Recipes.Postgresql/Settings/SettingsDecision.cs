@@ -41,8 +41,8 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         "Both versions have the same archive_command.",
         "Their WAL files have different names, but a tool that checks the system identifier needs an archive for each."
     );
-    public static readonly Rule SettingsDiffer = Rule.Warning(Harm.None, "Settings differ in version {version}: {changes}.");
-    public static readonly Rule DefaultsDiffer = Rule.Fact(PlanTopic.Copy, "Defaults differ in version {version}: {changes}.");
+    public static readonly Rule SettingChanges = Rule.Warning(Harm.None, "Settings differ in version {version}: {changes}.");
+    public static readonly Rule DefaultsChange = Rule.Fact(PlanTopic.Copy, "Defaults differ in version {version}: {changes}.");
 
     private const long SafeWalDistance = 1L << 40;
     private readonly SwitchRequest _request = facts.Request;
@@ -82,8 +82,8 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
             .. TargetLacksCertificate.When(lacksCertificate),
             .. RollbackWeakensSettings.When(_request.IsForward && stronger.Count > 0, stronger),
             .. Archive(),
-            .. Listed(SettingsDiffer, changes.Where(change => !IsHarmlessDefault(change)), perLine: 8),
-            .. Listed(DefaultsDiffer, changes.Where(change => IsHarmlessDefault(change) && AffectsClients(change)), perLine: 2),
+            .. Listed(SettingChanges, changes.Where(change => !IsHarmlessDefault(change)), perLine: 8),
+            .. Listed(DefaultsChange, changes.Where(change => IsHarmlessDefault(change) && AffectsClients(change)), perLine: 2),
         ];
         foreach (string[] names in byCarried[true].Select(change => change.Name).Chunk(8))
             findings.Add(Finding.Note($"carries over {string.Join(", ", names)}"));

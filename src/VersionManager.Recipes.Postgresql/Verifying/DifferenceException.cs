@@ -17,5 +17,5 @@ internal sealed class DifferenceException(Evidence evidence)
         evidence.Recurring.Count > 0
             ? "Another copy would differ too. Change the definition in the source, or name the object or its table in "
                 + "POSTGRES_ACCEPT_CHANGES."
-            : "Switch again. If every copy of an object differs, POSTGRES_ACCEPT_CHANGES can name it, or its table.";
+            : "Try again. If every copy of an object differs, POSTGRES_ACCEPT_CHANGES can name it, or its table.";
 }

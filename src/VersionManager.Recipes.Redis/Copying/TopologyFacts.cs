@@ -32,15 +32,15 @@ internal sealed record TopologyFacts(
         "Cluster mode must be the same in both versions, but only {server} uses it."
     );
     public static readonly Rule TargetIsReplica = Rule.Refusal("The source is a primary, but {target} is a replica of {host}.");
-    public static readonly Rule OutsideServer = Rule.Refusal(
+    public static readonly Rule ForeignReplica = Rule.Refusal(
         "{server} is not part of the application, and cannot be switched with it.",
         "Detach it, or run the application on its node with -Clustered and its port in -Port."
     );
-    public static readonly Rule ChainedReplicas = Rule.Refusal(
+    public static readonly Rule CascadingReplica = Rule.Refusal(
         "Replicas of a replica are not supported.",
         "Let {replica} follow the primary."
     );
-    public static readonly Rule StaleReplica = Rule.Refusal(
+    public static readonly Rule NotReplicating = Rule.Refusal(
         "The replica of {source} is not in sync with its primary at {host}.",
         "Wait, or see its log."
     );
@@ -104,10 +104,10 @@ internal sealed record TopologyFacts(
         (bool isReplica, string primary) = (!Info.IsPrimary, $"{Info["master_host"]}:{Info["master_port"]}");
         string? foreign = Replicas.Select(replica => $"{replica["ip"]}:{replica["port"]}").Intersect(Outsiders).FirstOrDefault();
         return isReplica && Outsiders.Contains(primary)
-                ? OutsideServer.Of($"The server is a replica, and its primary at {primary}")
-            : foreign is not null ? OutsideServer.Of($"The replica at {foreign} of {Source}")
-            : isReplica && Replicas.Count > 0 ? ChainedReplicas.Of(Replicas[0]["ip"])
-            : isReplica && !Info.IsLinked ? StaleReplica.Of(Source, Info["master_host"])
+                ? ForeignReplica.Of($"The server is a replica, and its primary at {primary}")
+            : foreign is not null ? ForeignReplica.Of($"The replica at {foreign} of {Source}")
+            : isReplica && Replicas.Count > 0 ? CascadingReplica.Of(Replicas[0]["ip"])
+            : isReplica && !Info.IsLinked ? NotReplicating.Of(Source, Info["master_host"])
             : isReplica && !Info.Has("slave_read_only") && !IsCluster ? WritableReplica.Of()
             : Info["master_failover_state"] is not ("" or "no-failover") ? FailoverInProgress.Of(Source)
             : !HasRecipe ? ReplicatedWithoutRecipe.Of()
@@ -121,7 +121,7 @@ internal sealed record TopologyFacts(
     private Finding? CheckNode(ClusterNode node, string address) =>
         !node.IsHealthy ? NodeDown.Of(address, string.Join(',', node.Flags), node.Id)
         : node.Slots.Contains('[', StringComparison.Ordinal) ? Resharding.Of(address)
-        : Outsiders.Contains(address) ? OutsideServer.Of($"The Cluster node {address}")
+        : Outsiders.Contains(address) ? ForeignReplica.Of($"The Cluster node {address}")
         : IsUnmanaged(node.Bus) ? UnmanagedBusPort.Of(address, node.Bus)
         : null;
 

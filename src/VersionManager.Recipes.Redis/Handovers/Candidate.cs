@@ -13,7 +13,7 @@ internal sealed record Candidate(string? Unit, int Port, bool HasSystemd, int Id
         "No redis-server or valkey-server listens on port {port}.",
         ServerFacts.NameTheServer
     );
-    public static readonly Rule UnitOfOtherProgram = Rule.Refusal(
+    public static readonly Rule OtherProgram = Rule.Refusal(
         "The unit runs {program}, not redis-server or valkey-server.",
         ServerFacts.NameTheServer
     );
@@ -26,5 +26,5 @@ internal sealed record Candidate(string? Unit, int Port, bool HasSystemd, int Id
         : Unit is null ? [NoServerAtPort.Of(Port)]
         : !HasSystemd ? [UnitWithoutSystemd.Of()]
         : Id == 0 ? [UnitNotRunning.Of(Unit)]
-        : [UnitOfOtherProgram.Of(Name)];
+        : [OtherProgram.Of(Name)];
 }

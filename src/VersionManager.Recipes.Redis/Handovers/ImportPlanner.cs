@@ -20,7 +20,7 @@ internal sealed partial class ImportPlanner(Hook hook, ImportFacts[] servers)
     public static readonly Rule SiblingWithSocket = Rule.Refusal(
         "Only the first server of a host can have a Unix socket, not that on port {port}."
     );
-    public static readonly Rule MemberDiffers = Rule.Refusal(
+    public static readonly Rule ReplicaDiffers = Rule.Refusal(
         "All members need the same {setting}.",
         "This one has {value}, and another has {other}."
     );
@@ -28,7 +28,7 @@ internal sealed partial class ImportPlanner(Hook hook, ImportFacts[] servers)
         "The Cluster node {node} is down.",
         TopologyFacts.NodeDown.Remedy
     );
-    public static readonly Rule ImportOfStaleReplica = Rule.Refusal("The replica is not in sync with its primary.");
+    public static readonly Rule ReplicaDisconnected = Rule.Refusal("The replica is not in sync with its primary.");
     public static readonly Rule PartialImport = Rule.Refusal(
         "The servers run on {count} hosts.",
         "Import all of them in one command."
@@ -168,8 +168,8 @@ internal sealed partial class ImportPlanner(Hook hook, ImportFacts[] servers)
             if (!Fixed().IsMatch(name))
                 kept.Add(name);
             // Another layout can cause dozens of differences.
-            else if (!_findings.Exists(finding => finding.Id == MemberDiffers.Id))
-                _findings.Add(MemberDiffers.Of(name, value, other));
+            else if (!_findings.Exists(finding => finding.Id == ReplicaDiffers.Id))
+                _findings.Add(ReplicaDiffers.Of(name, value, other));
         }
         if (kept.Count > 0)
             _findings.Add(
@@ -193,9 +193,9 @@ internal sealed partial class ImportPlanner(Hook hook, ImportFacts[] servers)
         else if (!info.IsPrimary)
         {
             if (!info.IsLinked)
-                _findings.Add(ImportOfStaleReplica.Of());
+                _findings.Add(ReplicaDisconnected.Of());
             if (others > 0)
-                _findings.Add(TopologyFacts.ChainedReplicas.Of("them"));
+                _findings.Add(TopologyFacts.CascadingReplica.Of("them"));
         }
         else if (facts.OwnSentinel is not null)
             role = "peer";

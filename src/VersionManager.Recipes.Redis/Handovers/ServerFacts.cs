@@ -25,7 +25,7 @@ internal sealed partial record ServerFacts(
 {
     public const string NameTheServer = "Name the server; its Sentinel is imported with it.";
 
-    public static readonly Rule UnusableServer = Rule.Refusal(
+    public static readonly Rule LoginFailsOnHost = Rule.Refusal(
         "Cannot use the server at port {port}: {error}.",
         $"Set REDIS_PASSWORD, and REDIS_USER for an ACL user with all permissions, with {FrontEnd.Current.SetOption}."
     );
@@ -39,7 +39,7 @@ internal sealed partial record ServerFacts(
         "The server runs version {version}, but the host's {program} is another one.",
         "Restart the server first."
     );
-    public static readonly Rule HostPackageDiffers = Rule.Refusal(
+    public static readonly Rule HostVersionDiffers = Rule.Refusal(
         "The server runs version {version} from the release's own programs, and the host's {program} cannot replace it.",
         "Upgrade the host to that version's package first."
     );
@@ -104,12 +104,12 @@ internal sealed partial record ServerFacts(
     /// <param name="program">The host's.</param>
     /// <param name="hasOwnPrograms">Whether the server is a guest that does not run the host's program.</param>
     public IEnumerable<Finding> Check(string program, bool hasOwnPrograms = false) =>
-        Error is not null ? [UnusableServer.Of(Port, Error.TrimEnd('.'))]
+        Error is not null ? [LoginFailsOnHost.Of(Port, Error.TrimEnd('.'))]
         : Info["redis_mode"] == "sentinel" || Info["server_mode"] == "sentinel" ? [SentinelNamed.Of()]
         : Info.Has("loading") ? [StillLoading.Of()]
         : Info.Series < 700 || !Version.TryParse(Info.Release, out _) ? [UnsupportedVersion.Of(Info.Release)]
         : Modules.Except(Info.BundledModules).ToArray() is [_, ..] modules ? [UnsupportedModule.Of(modules)]
-        : hasOwnPrograms && !IsInstalledOrPatched() ? [HostPackageDiffers.Of(Info.Release, program)]
+        : hasOwnPrograms && !IsInstalledOrPatched() ? [HostVersionDiffers.Of(Info.Release, program)]
         : !hasOwnPrograms && !Installed.Contains($" v={Info.Release} ", StringComparison.Ordinal)
             ? [ProgramReplaced.Of(Info.Release, program)]
         : Settings.Count == 0 || Users is [] ? [HandoverCommandHidden.Of(Settings.Count == 0 ? "CONFIG" : "ACL")]

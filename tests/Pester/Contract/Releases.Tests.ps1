@@ -1,4 +1,5 @@
 # Programs written against a release keep working. Never edit a file in Releases to make this pass: restore what is missing.
+# Removed.txt has the deliberate breaks, each of which needs an upgrade step in CHANGELOG.md.
 
 BeforeDiscovery {
     $releases = Get-ChildItem "$PSScriptRoot/Releases" | ForEach-Object { @{ Release = $_.BaseName; Path = $_.FullName } }
@@ -20,7 +21,8 @@ Describe 'The public surface' -Tag Unit {
     }
 
     It 'contains that of <Release>' -ForEach $releases {
-        $released = Get-Content $Path
+        $removed = Get-Content "$PSScriptRoot/Removed.txt"
+        $released = (Get-Content $Path).Where({ $_ -cnotin $removed })
 
         $released | Should -Not -BeNullOrEmpty
         ($released | Where-Object { -not ($current.Contains($_) -or (Test-Relaxed $_)) }) -join "`n" | Should -BeNullOrEmpty

@@ -27,7 +27,6 @@ public sealed class StoredDataTests
 
     // The recipes of 0.2.0 are only scripts.
     [Theory]
-    [InlineData("5edadbf", "etcd")]
     [InlineData("5edadbf", "postgresql")]
     [InlineData("5edadbf", "redis")]
     public async Task Release_SwitchedAndRolledBack_KeepsItsData(string release, string recipe)
@@ -38,5 +37,17 @@ public sealed class StoredDataTests
 
         await server.AssertServedAsync("started");
         await server.AssertSwitchesAndRollsBackAsync();
+    }
+
+    [Fact]
+    public async Task EtcdRelease_Switched_KeepsItsDataAndRefusesTheWayBack()
+    {
+        await using var server = new StoredServer("5edadbf", "etcd");
+
+        await server.StartReleasedRecipeAsync();
+
+        await server.AssertServedAsync("started");
+        await server.AssertSwitchesAsync();
+        await server.AssertRefusesRollbackAsync();
     }
 }

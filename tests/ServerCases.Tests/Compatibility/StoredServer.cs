@@ -32,17 +32,32 @@ public sealed class StoredServer(string release, string recipe) : IAsyncDisposab
         return StartAsync(Current("1.0"));
     }
 
-    /// <summary>Switches to the current recipe and back. The stored version crashes while stale, and at the end.</summary>
-    public async Task AssertSwitchesAndRollsBackAsync()
+    public async Task AssertSwitchesAsync()
     {
         await _application.StartAsync(Configure(Current("2.0")));
         // In 0.2.0, the etcd recipe records no settings, and that of PostgreSQL does not block an inactive version's writes.
         if (release == "5edadbf")
-            _application.Settings["ACCEPT_FINDINGS"] = "UnrecordedSettings,VersionNotFenced";
+            _application.Settings["ACCEPT_FINDINGS"] =
+                "UnrecordedSettings,VersionNotFenced" + (recipe == "etcd" ? ",NoRollback" : "");
         await _application.SwitchAsync("2.0");
         // The daemon runs this hook after a switch. Not every earlier recipe can follow, so its report does not matter.
         await _application.FollowAsync();
         await AssertServedAsync("switched");
+    }
+
+    public async Task AssertRefusesRollbackAsync()
+    {
+        await _application.StartAsync(_application["1.0"]);
+        Output check = await _application.CheckAsync("1.0");
+        Assert.NotEqual(0, check.ExitCode);
+        Assert.Contains("[TargetRecipeTooOld]", check.LastLine);
+        await AssertServedAsync("refused");
+    }
+
+    /// <summary>Switches to the current recipe and back. The stored version crashes while stale, and at the end.</summary>
+    public async Task AssertSwitchesAndRollsBackAsync()
+    {
+        await AssertSwitchesAsync();
 
         await _application.StartAsync(_application["1.0"]);
         await _application.SwitchAsync("1.0");

@@ -12,7 +12,7 @@ public sealed class EtcdStartTests(EtcdBackup backup) : IClassFixture<EtcdBackup
         "IgnoredData",
         "ignore /var/lib/etcd-cluster/data/member/snap/db"
     )]
-    [InlineData("mkdir /tmp/data; ln -s /tmp/data $VM_STATE/data", "DataOutsideState", "leads to /tmp/data")]
+    [InlineData("mkdir /tmp/data; ln -s /tmp/data $VM_STATE/data", "OutsideStateFolders", "leads to /tmp/data")]
     public async Task Start_WithDataThatWouldBeLost_IsRefused(string script, string id, string text)
     {
         CommandException error = await Assert.ThrowsAsync<CommandException>(() => StartAfterAsync(script));

@@ -53,8 +53,6 @@ public sealed class MariadbWayBackStory : MysqlStory
 
     private async Task CheckWayBackAsync()
     {
-        // Without this field, the file is that of 0.4.0.
-        await Old.RunAsync(["sed", "-i", "s/copiesDefiners/other/", "/var/lib/mysql/.vmproxy/login"]);
         await Old.SqlAsync(
             """
             CREATE USER gone; GRANT ALL ON app.* TO gone; CREATE DEFINER = gone FUNCTION app.f() RETURNS int RETURN 1;

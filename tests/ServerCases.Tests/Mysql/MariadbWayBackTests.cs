@@ -6,10 +6,9 @@ public sealed class MariadbWayBackTests(MariadbWayBackStory story) : IClassFixtu
     public void Check_Upgrade_HasEachTopic() =>
         Assert.Matches("(?s)plan: copy .*plan: pause .*plan: clients Defaults change.*plan: rollback ", story["upgrade"]);
 
-    [Theory]
-    [InlineData(@"definers are missing: app\.orphan\. .*RollbackCannotCopy")]
-    [InlineData(@"definers\.user2.*OlderRecipeLacksDefiners")]
-    public void Check_ViewsThatARollbackCannotCopy_Warns(string warning) => Assert.Matches(warning, story["warnings"]);
+    [Fact]
+    public void Check_ViewsThatARollbackCannotCopy_Warns() =>
+        Assert.Matches(@"definers are missing: app\.orphan\. .*RollbackCannotCopy", story["warnings"]);
 
     [Fact]
     public void PhysicalCopy_InvokerFunctionInAView_OnlyWarnsOfTheRollback() =>

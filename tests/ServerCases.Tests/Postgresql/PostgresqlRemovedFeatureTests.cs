@@ -39,7 +39,7 @@ public sealed class PostgresqlRemovedFeatureTests(PostgresqlRemovedFeatureTests.
 
     [Fact]
     public void Check_ChangedDefaults_ListsThoseOfClients() =>
-        Assert.DoesNotMatch("krb_server_keyfile|log_checkpoints|DefaultsDiffer", story["clean"].Require("check").Text);
+        Assert.DoesNotMatch("krb_server_keyfile|log_checkpoints|DefaultsChange", story["clean"].Require("check").Text);
 
     public sealed class Story : PostgresqlStory
     {

@@ -45,8 +45,7 @@ public sealed class UpgradeDecisionTests
         AssertRefused("several", () => UpgradeDecision.ChooseData([new("", 15, null), new("18/docker", 18, null)], "v"));
 
     [Fact]
-    public void Plan_ForAMinorUpdate_CopiesNothing() =>
-        Assert.Null(Plan(Release(15), Release(15) with { ImageId = "other" }));
+    public void Plan_ForAMinorUpdate_CopiesNothing() => Assert.Null(Plan(Release(15), Release(15) with { ImageId = "other" }));
 
     [Theory]
     [InlineData(18, "postgres:15")]
@@ -84,8 +83,8 @@ public sealed class UpgradeDecisionTests
     }
 
     [Theory]
-    [InlineData(11, 18, "UnsupportedMajor")]
-    [InlineData(13, 14, "UnsupportedMajor")]
+    [InlineData(11, 18, "UnsupportedVersion")]
+    [InlineData(13, 14, "UnsupportedVersion")]
     [InlineData(15, 15, "PGDATA leads to /new")]
     public void Plan_ThatCannotWork_IsRefused(int from, int to, string reason) =>
         AssertRefused(reason, () => Plan(Release(from), Release(to, "new")));

@@ -6,31 +6,11 @@ namespace VersionManager.Recipes.Tests;
 
 public sealed class EtcdCheckTests
 {
-    private static readonly Release Old = new(
-        "1.0",
-        StartRecord.Parse("3.4.23 2379/2380 0 \n"),
-        false,
-        true,
-        true,
-        true,
-        true,
-        true
-    );
+    private static readonly Release Old = new("1.0", StartRecord.Parse("3.4.23 2379/2380 0 \n"), false, true, true, true, true);
     private static readonly Release New = Old with { Version = "2.0", IsActive = false };
     private static readonly ReleaseFacts Forward = new(Old, New, true, true, "2379/2380");
     private static readonly ReleaseFacts Back = Forward with { IsForward = false, RunsInTarget = false };
-    private static readonly ServerFacts Server = new(
-        "3.4.23",
-        1 << 20,
-        130 << 20,
-        3,
-        false,
-        true,
-        true,
-        "http://0.0.0.0:2380",
-        "",
-        ""
-    );
+    private static readonly ServerFacts Server = new("3.4.23", 1 << 20, 130 << 20, 3, false, true, "http://0.0.0.0:2380", "", "");
 
     [Fact]
     public void Releases_ThatCannotRestore_AreRefused()
@@ -44,6 +24,8 @@ public sealed class EtcdCheckTests
             ("TargetWithoutRecipe", Back with { Target = New with { HasSupervisor = false } }),
             ("NoSupervisor", To(New with { HasSupervisor = false })),
             ("NoSupervisor", Back with { Source = Old with { HasSupervisor = false } }),
+            ("TargetRecipeTooOld", Back with { Target = New with { ManagesWrites = false } }),
+            ("", From(Old with { ManagesWrites = false })),
             ("TargetActive", To(Old)),
             ("StartedOnFullDisk", Started("")),
             ("OtherPorts", Started("3.4.23 3379/2380 0 ")),
@@ -57,19 +39,21 @@ public sealed class EtcdCheckTests
         ServerFacts login = Server with { HasAuthentication = true };
         (string Ids, ServerFacts Server, ReleaseFacts Releases)[] cases =
         [
-            ("", Server, To(New with { HasSnapshotSocket = false })),
-            ("", Server with { HasGateway = false, IsPeerPortOpen = null }, Forward),
-            ("NoGateway", Server with { HasGateway = false }, To(New with { HasSnapshotSocket = false })),
+            ("", Server with { IsPeerPortOpen = null }, Forward),
             ("SimpleTokens", login, Back),
-            ("NoWayBack", login, Started("3.4.23 2379/2380 0 jwt")),
+            ("NoRollback", login, Started("3.4.23 2379/2380 0 jwt")),
             ("OverQuota", Server, Started("3.4.23 2379/2380 1048576 ")),
             ("", Server, Started("3.4.23 2379/2380 -1 ")),
-            ("OverQuota NoSpaceToRestore", Server with { Bytes = 2L << 30 }, Forward),
-            ("NoSpaceToRestore", Server with { FreeBytes = Server.FreeBytes - 1 }, Forward),
+            ("OverQuota NoSpaceForCopy", Server with { Bytes = 2L << 30 }, Forward),
+            ("NoSpaceForCopy", Server with { FreeBytes = Server.FreeBytes - 1 }, Forward),
             ("PeerPortOpened", Server with { IsPeerPortOpen = false }, Forward),
-            ("UnrecordedSettings AlarmStays", Server, From(Old with { RecordsSettings = false, ManagesWrites = false })),
-            ("NoWayBack", Server, From(Old with { HasOtherUser = true })),
-            ("NoWayBack", Server, From(Old with { HasSupervisor = false })),
+            (
+                "UnrecordedSettings AlarmStays NoRollback",
+                Server,
+                From(Old with { RecordsSettings = false, ManagesWrites = false })
+            ),
+            ("NoRollback", Server, From(Old with { HasOtherUser = true })),
+            ("NoRollback", Server, From(Old with { HasSupervisor = false })),
             ("BugInTarget", Server, Started("3.5.2 2379/2380 0 ")),
             ("BugReturns", Server with { Etcd = "3.5.16" }, Forward),
             ("BugInSource", Server with { Etcd = "3.5.2" }, Forward),
@@ -136,8 +120,8 @@ public sealed class EtcdCheckTests
         Settings strict = With($"--{flag}", value);
 
         Assert.Contains(Settings.VariableOf(flag), SettingsComparison.Decide(Back, strict, With()).Texts(Severity.Refusal)[0]);
-        Assert.Equal("SettingDiffers", SettingsComparison.Decide(Forward, strict, With($"--{flag}={standard}")).Ids());
-        Assert.Equal("SettingDiffers NoWayBack", SettingsComparison.Decide(Forward, With(), strict).Ids());
+        Assert.Equal("SettingChanges", SettingsComparison.Decide(Forward, strict, With($"--{flag}={standard}")).Ids());
+        Assert.Equal("SettingChanges NoRollback", SettingsComparison.Decide(Forward, With(), strict).Ids());
     }
 
     [Theory]
@@ -155,17 +139,17 @@ public sealed class EtcdCheckTests
     [InlineData("quota-backend-bytes|observed|2147483648", "quota-backend-bytes|default|0", "")]
     [InlineData("auth-token|observed|jwt", "auth-token|stated|jwt,ttl=1m", "")]
     [InlineData("cors|observed|a list", "cors|stated|http://a", "")]
-    [InlineData("cors|observed|a list", "cors|default|*", "SettingDiffers ProtectionDropped")]
-    [InlineData("tls-min-version|stated|TLS1.3", "cors|default|*", "SettingDiffers ProtectionDropped")]
-    [InlineData("tls-min-version|stated|TLS1.3", "", "SettingDiffers")]
+    [InlineData("cors|observed|a list", "cors|default|*", "SettingChanges ProtectionDropped")]
+    [InlineData("tls-min-version|stated|TLS1.3", "cors|default|*", "SettingChanges ProtectionDropped")]
+    [InlineData("tls-min-version|stated|TLS1.3", "", "SettingChanges")]
     [InlineData("logger|default|capnslog", "logger|default|zap", "DefaultsChange")]
-    [InlineData("enable-v2|default|false", "enable-v2|default|true", "SettingDiffers")]
-    [InlineData("max-txn-ops|stated|512", "max-txn-ops|default|128", "SettingDiffers")]
-    [InlineData("auto-compaction-mode|stated|revision", "auto-compaction-retention|default|0", "SettingDiffers")]
+    [InlineData("enable-v2|default|false", "enable-v2|default|true", "SettingChanges")]
+    [InlineData("max-txn-ops|stated|512", "max-txn-ops|default|128", "SettingChanges")]
+    [InlineData("auto-compaction-mode|stated|revision", "auto-compaction-retention|default|0", "SettingChanges")]
     [InlineData(
         "auto-compaction-mode|stated|revision",
         "auto-compaction-retention|default|1",
-        "SettingDiffers ProtectionDropped"
+        "SettingChanges ProtectionDropped"
     )]
     public void Comparison_OfSettings_HonoursTheirOrigin(string source, string target, string ids, bool isForward = true)
     {

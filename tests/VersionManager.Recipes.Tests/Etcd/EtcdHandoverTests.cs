@@ -86,7 +86,7 @@ public sealed class EtcdHandoverTests
         [
             ("", [.. Member.DecideProgram("3.4.23"), .. data.Decide(), .. one.Decide()]),
             ("UnsupportedVersion", (Member with { Version = "3.6.0" }).DecideProgram("3.6.0")),
-            ("ProgramsNotOnHost", (Member with { HasPrograms = false }).DecideProgram("3.4.23")),
+            ("NoHostProgram", (Member with { HasPrograms = false }).DecideProgram("3.4.23")),
             ("ProgramReplaced", Member.DecideProgram("3.4.22")),
             ("NoDataDirectory", (data with { Folder = null }).Decide()),
             ("SpecialPath", (data with { Folder = "/my data" }).Decide()),
@@ -143,8 +143,8 @@ public sealed class EtcdHandoverTests
     [Theory]
     [InlineData("kv-2.0.service", false, 0, "", null)]
     [InlineData("kv-2.0.service", false, 1, "Occupied", null)]
-    [InlineData(null, false, 0, "ExportWithoutSystemd", "ETCD_DATA_DIR=/var/lib/kv/data")]
-    [InlineData(null, true, 0, "ExportWithoutSystemd", "ETCD_DATA_DIR=/var/lib/kv")]
+    [InlineData(null, false, 0, "NoStartAtBoot", "ETCD_DATA_DIR=/var/lib/kv/data")]
+    [InlineData(null, true, 0, "NoStartAtBoot", "ETCD_DATA_DIR=/var/lib/kv")]
     public void Export_OfALaterVersion_ReplacesOnlyItsOwnFiles(string? unit, bool isImported, int files, string ids, string? data)
     {
         var service = new NewService("kv", "2.0");

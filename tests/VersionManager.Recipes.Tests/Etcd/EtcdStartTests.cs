@@ -98,7 +98,7 @@ public sealed class EtcdStartTests : IDisposable
     [Theory]
     [InlineData("/state", "")]
     [InlineData("/second/data", "")]
-    [InlineData("/state2/data", "DataOutsideState")]
+    [InlineData("/state2/data", "OutsideStateFolders")]
     public void DecidePath_OfALink_NeedsATargetInAStateFolder(string real, string ids) =>
         Assert.Equal(ids, StartChecks.DecidePath("/state/data", real, ["/state", "/second"]).Ids());
 

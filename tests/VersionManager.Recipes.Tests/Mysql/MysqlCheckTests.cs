@@ -122,9 +122,12 @@ public sealed class MysqlCheckTests
         Assert.Equal("CopyIsLogical", new CopyFacts("2.0", new([], [], [], []), copy with { Obstacle = "x" }).Check().Ids());
         Assert.Equal("LogicalCopyImpossible", new CopyFacts("2.0", limits, copy with { Obstacle = "x" }).Check().Ids());
         Assert.Equal("", new CopyFacts("1.0", null, copy with { Obstacle = "x" }, IsForward: false).Check().Ids());
+        FollowFacts ofOldRecipe = new(default, [], AlwaysCopies: false) { OlderHasOldRecipe = true };
         Assert.Equal(
-            "OlderRecipeLacksDefiners",
-            new CopyFacts("2.0", new([], [], [], []) { NeedDefiners = ["app.v"] }, null).Check().Ids()
+            "NoRollback",
+            new CopyFacts("2.0", null, null) { Following = ofOldRecipe }
+                .Check()
+                .Ids()
         );
         Assert.Equal("NoSpaceForCopy", new CopyFacts("2.0", null, copy with { Bytes = copy.Bytes + 1 }).Check().Ids());
         Assert.EndsWith("by replication.", new CopyFacts("2.0", null, null).Describe()[0].Message);

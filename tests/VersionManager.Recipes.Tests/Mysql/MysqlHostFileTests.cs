@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Handovers;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
@@ -114,10 +115,16 @@ public sealed class MysqlHostFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true, "")]
-    [InlineData(false, "OlderRecipeReusesLogNumbers")]
-    public void Check_TargetWithAnEarlierRecipe_WarnsOfLogNumbers(bool isCurrent, string ids) =>
-        Assert.Equal(ids, LogNumbers.Check(isCurrent).Ids());
+    [InlineData("takesOverFiles", "")]
+    [InlineData("copiesDefiners", "TargetRecipeTooOld")]
+    public void Check_TargetWithARecipeBefore060_IsRefused(string field, string ids)
+    {
+        var state = new StateFolder($"{_folder}");
+        Directory.CreateDirectory(state[""]);
+        StateFolder.Save(state.Login, new Dictionary<string, string> { [field] = "yes" });
+
+        Assert.Equal(ids, SwitchFacts.CheckRecipe("1.0", state).Ids());
+    }
 
     private static HostPlan Plan(ImportFacts facts) => ImportPlan.Decide(facts, new([], null), false, null);
 }

@@ -66,7 +66,7 @@ public sealed class MysqlImportTests
         Assert.Equal("", Ids(Facts with { Listeners = 2, HasIdleXPort = true }));
         Assert.Equal("OtherPortsClose", Ids(Facts with { Listeners = 3, HasIdleXPort = true }));
         Assert.Equal("", Ids(Facts with { Environment = ["TZ"] }));
-        Assert.Equal("EnvironmentLost", Ids(Facts with { Environment = ["LD_PRELOAD"] }));
+        Assert.Equal("VariablesLostAtImport", Ids(Facts with { Environment = ["LD_PRELOAD"] }));
         Assert.Equal("SocketGuardedByFolder", Ids(Facts with { SocketFolder = new("/run/mysqld", false) }));
         Assert.Equal("OtherDisk", Ids(Facts with { Disk = new("/srv", "/") }));
         Assert.Equal("MalformedOption", Ids(Facts with { Options = ["-u", "mysql"] }));

@@ -19,7 +19,7 @@ public sealed class MysqlSettingTests
     [InlineData("max_connections=9", "max_connections=8", false, "max_connections", "")]
     [InlineData("", "sort_buffer_size=8", true, "", "SettingChanges")]
     [InlineData("", "wait_timeout=8", true, "", "PersistedOverride")]
-    [InlineData("expire_logs_days=9", "", true, "", "RemovedVariable")]
+    [InlineData("expire_logs_days=9", "", true, "", "SettingDropped")]
     [InlineData("validate_password.length=9 audit_log_policy=ALL", "", true, "", "")]
     [InlineData("read_only=OFF", "read_only=ON", true, "", "RoleOptionDiffers")]
     public void Variables_AreCarriedOrNamed(string setGlobal, string release, bool isForward, string carried, string ids)

@@ -68,7 +68,7 @@ public sealed class CatalogMismatchTests
     {
         var evidence = new Evidence("", 0, 0, 0, 1) { Differences = ["t"], Recurring = recurs ? ["t"] : [] };
 
-        Assert.Equal(!recurs, new DifferenceException(evidence).Message.Contains("Switch again", StringComparison.Ordinal));
+        Assert.Equal(!recurs, new DifferenceException(evidence).Message.Contains("Try again", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -62,9 +62,9 @@ public sealed class PostgresqlCatalogTests
     }
 
     [Theory]
-    [InlineData(11, false, "UnsupportedMajor")]
+    [InlineData(11, false, "UnsupportedVersion")]
     [InlineData(12, false, "")]
-    [InlineData(14, true, "UnsupportedMajor")]
+    [InlineData(14, true, "UnsupportedVersion")]
     [InlineData(15, true, "")]
     public void Version_TooOld_IsRefused(int major, bool isNewer, string ids) =>
         Expect(ids, ServerDecision.Version("1.0", major, isNewer));

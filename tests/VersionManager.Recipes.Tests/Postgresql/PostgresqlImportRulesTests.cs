@@ -14,7 +14,7 @@ public sealed class PostgresqlImportRulesTests
         ("NoUnixSocket", Debian.WithProcess(p => p with { Socket = "@abstract" })),
         ("NoOwnUnit", Debian.WithProcess(p => p with { HasSystemd = true })),
         ("PatroniOutsideUnit", Debian.WithProcess(p => p with { HasPatroniFile = true })),
-        ("TooOldToImport NoServiceManager", Debian.WithServer(s => s with { Version = 110022 })),
+        ("UnsupportedVersion NoServiceManager", Debian.WithServer(s => s with { Version = 110022 })),
         ("NotTheCreator", Debian.WithServer(s => s with { User = "admin" })),
         ("NoTcpPort", Debian.Set("listen_addresses", "")),
         ("OtherFailoverManager", Debian.Set("shared_preload_libraries", "auto_explain, repmgr")),
@@ -88,16 +88,16 @@ public sealed class PostgresqlImportRulesTests
         ("OtherDisk", Debian with { Disk = new("/srv", "/") }),
         // Standbys
         ("", Standby.Set("cluster_name", "n2") with { Rules = Standby.Rules.Replace("  ", "\t") + " # a comment" }),
-        ("DisconnectedStandby", Standby.WithServer(s => s with { Receiver = null })),
+        ("ReplicaDisconnected", Standby.WithServer(s => s with { Receiver = null })),
         (
             "PrimaryOnOtherPort PrimaryOnSameHost",
             Standby.WithServer(s => s with { Receiver = new("streaming", "127.0.0.1", "1") })
         ),
-        ("StandbyWithReplicas", Standby.WithServer(s => s with { Streams = 1 })),
-        ("StandbyDiffers", Standby.Set("work_mem", "5MB")),
-        ("StandbyDiffers", Standby.Set("max_wal_senders", "10", "default", isSystem: true)),
-        ("StandbyDiffers", Standby.WithEntry(new("app.mode", "a", MainFile, Custom: "a"))),
-        ("StandbyDiffers", Standby with { Rules = Standby.Rules + "\nhost all nobody all reject" }),
+        ("CascadingReplica", Standby.WithServer(s => s with { Streams = 1 })),
+        ("ReplicaDiffers", Standby.Set("work_mem", "5MB")),
+        ("ReplicaDiffers", Standby.Set("max_wal_senders", "10", "default", isSystem: true)),
+        ("ReplicaDiffers", Standby.WithEntry(new("app.mode", "a", MainFile, Custom: "a"))),
+        ("ReplicaDiffers", Standby with { Rules = Standby.Rules + "\nhost all nobody all reject" }),
         ("SynchronousNamesAdopted", Standby.Set("synchronous_standby_names", "n1")),
         ("OwnRulesAdopted", Standby.WithRule(new(97, "host", "samehost", null, "md5"))),
         ("ReplicasLeftOut", Primary.WithServer(s => s with { PhysicalSlots = 2 })),
@@ -145,8 +145,8 @@ public sealed class PostgresqlImportRulesTests
 
     [Theory]
     [InlineData(null, false, true, "")]
-    [InlineData(null, false, false, "NoServerOnPort")]
-    [InlineData("postgresql.service", false, false, "NoServerInUnit")]
+    [InlineData(null, false, false, "NoServerAtPort")]
+    [InlineData("postgresql.service", false, false, "UnitNotRunning")]
     [InlineData("patroni.service", true, false, "NoServerInPatroni")]
     public void Search_NeedsAServer(string? unit, bool hasPatroni, bool found, string ids) =>
         Assert.Equal(ids, ServerProcess.CheckSearch(unit, "5432", hasPatroni, found).Ids());

@@ -1,6 +1,5 @@
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Postgresql.Checking;
-using VersionManager.Recipes.Postgresql.Copying;
 using static VersionManager.Recipes.Tests.CheckCases;
 
 namespace VersionManager.Recipes.Tests;
@@ -35,7 +34,7 @@ public sealed class PostgresqlPlanTests
     [Fact]
     public void Rebuild_Failure_NamesItsOwnCommand() =>
         Says(
-            "role app. Run Sync-AppVersion -Data again. [RebuildFailed]",
-            RebuildDecision.Failure("1.0", new ChangeException("role app").Message)
+            "role app. Sync-AppVersion -Data starts another. [RebuildFailed]",
+            RebuildDecision.RebuildFailed.Of("1.0", "role app")
         );
 }

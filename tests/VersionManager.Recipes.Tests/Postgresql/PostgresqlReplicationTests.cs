@@ -13,7 +13,7 @@ public sealed class PostgresqlReplicationTests
     [InlineData("Primary", "Streaming", 3, null, "TargetIsStandby", "RolesDiffer")]
     [InlineData("Streaming", "Primary", 3, null, "", "RolesDiffer")]
     [InlineData("Streaming", "Streaming", 1, null, "SourceIsLoneStandby", "SourceIsLoneStandby")]
-    [InlineData("Disconnected", "Streaming", 2, null, "SourceNotStreaming", "SourceNotStreaming")]
+    [InlineData("Disconnected", "Streaming", 2, null, "NotReplicating", "NotReplicating")]
     [InlineData("Streaming", "Disconnected", 2, null, "", "TargetNotStreaming")]
     [InlineData("Streaming", "Streaming", 2, "PGDATA is a link", "DataNotReplaceable", "")]
     public void Roles_Standby_MustStream(string source, string target, int members, string? obstacle, string up, string back)
@@ -39,9 +39,9 @@ public sealed class PostgresqlReplicationTests
         Expect("", Decide(used with { ApplyDelay = "1h" }));
         Expect("ApplyDelay", Decide(used with { ApplyDelay = "1h", IsStandby = true }));
         Expect("SynchronousWildcard", Decide(used with { SynchronousNames = "ANY 1 (*)" }));
-        Expect("ReplicaCannotFollow", Decide(used with { Slots = [], Replicas = [new(7, "local", null, Replays: true)] }));
-        Expect("ReplicaCannotFollow", Decide(used with { Slots = [], Replicas = [new(7, "wal", members[1], Replays: false)] }));
-        Expect("PhysicalSlotLost ReplicaCannotFollow", StandbyDecision.Replicas(used, members[1..]));
+        Expect("ForeignReplica", Decide(used with { Slots = [], Replicas = [new(7, "local", null, Replays: true)] }));
+        Expect("ForeignReplica", Decide(used with { Slots = [], Replicas = [new(7, "wal", members[1], Replays: false)] }));
+        Expect("PhysicalSlotLost ForeignReplica", StandbyDecision.Replicas(used, members[1..]));
     }
 
     [Theory]
@@ -138,7 +138,7 @@ public sealed class PostgresqlReplicationTests
     {
         Expect("", MethodDecision.Upgrade("physical", null));
         Expect("PhysicalCopyImpossible", MethodDecision.Upgrade("physical", "PGDATA is a link"));
-        Expect("SlowerCopy", MethodDecision.Upgrade("auto", "PGDATA is a link"));
+        Expect("CopyIsLogical", MethodDecision.Upgrade("auto", "PGDATA is a link"));
         var roomy = new FollowerSpace(400 << 20, 480 << 20);
         Expect("ReverseReplicationUnsafe", MethodDecision.WayBack("1.0", null, "a bug", roomy));
         Says("because it is off", MethodDecision.WayBack("1.0", "it is off", "a bug", roomy));

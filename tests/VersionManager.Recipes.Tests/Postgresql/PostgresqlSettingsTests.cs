@@ -29,8 +29,8 @@ public sealed class PostgresqlSettingsTests
     public void Findings_Change_IsListedAndJudged(string name, string? source, string? target, string up, string back)
     {
         SettingsFacts facts = Facts(name, source, target);
-        Expect($"{up} SettingsDiffer".Trim(), Decide(facts));
-        Expect($"{back} SettingsDiffer".Trim(), Decide(facts with { Request = Back() }));
+        Expect($"{up} SettingChanges".Trim(), Decide(facts));
+        Expect($"{back} SettingChanges".Trim(), Decide(facts with { Request = Back() }));
         Assert.Empty(Decide(facts with { Request = Up(name.ToUpperInvariant()) }).Texts(Severity.Refusal));
     }
 
@@ -42,8 +42,8 @@ public sealed class PostgresqlSettingsTests
     [InlineData("work_mem", null, "system:9MB", "")]
     [InlineData("hba_file", "release:a", "release:b", "")]
     [InlineData("removed_setting", "default:1", null, "")]
-    [InlineData("ssl", "default:on", null, "SettingsDiffer")]
-    [InlineData("ssl", "default:off", "default:on", "DefaultsDiffer")]
+    [InlineData("ssl", "default:on", null, "SettingChanges")]
+    [InlineData("ssl", "default:off", "default:on", "DefaultsChange")]
     [InlineData("work_mem", "default:4MB", "default:8MB", "")]
     [InlineData("synchronous_commit", "default:off", "default:on", "")]
     [InlineData("ssl", "system:on", null, "TargetLacksCertificate")]
@@ -97,8 +97,8 @@ public sealed class PostgresqlSettingsTests
     {
         SettingsFacts checksums = Facts("data_checksums", "default:on", null);
         Expect("", Decide(checksums with { IsBeforePhysicalCopy = true }));
-        Expect("SettingsDiffer", Decide(checksums with { IsBeforePhysicalCopy = true, StatedChecksums = false }));
-        Expect("SettingsDiffer", Decide(checksums with { Source = checksums.Source with { Major = 18 } }));
+        Expect("SettingChanges", Decide(checksums with { IsBeforePhysicalCopy = true, StatedChecksums = false }));
+        Expect("SettingChanges", Decide(checksums with { Source = checksums.Source with { Major = 18 } }));
         SettingsFacts patroni = Facts("max_connections", "release:200", null) with { PatroniParameters = ["max_connections"] };
         Expect("", Decide(patroni));
         Says("until patronictl restart", Decide(patroni with { HasJoined = true }));
@@ -111,7 +111,7 @@ public sealed class PostgresqlSettingsTests
     [InlineData("release:cp", "release:cp", 0, "ArchiveNamesCollide")]
     [InlineData("release:cp", "release:cp", 1L << 40, "SameArchiveCommand")]
     [InlineData("release:pgbackrest archive-push %p", "release:pgbackrest archive-push %p", 0, "")]
-    [InlineData("release:cp", null, 0, "WeakerDurability SettingsDiffer")]
+    [InlineData("release:cp", null, 0, "WeakerDurability SettingChanges")]
     public void Findings_Archiving_ComparesTheCommands(string source, string? target, long gap, string ids)
     {
         ServerSettings on = With(Plain, "archive_mode", "release:on");

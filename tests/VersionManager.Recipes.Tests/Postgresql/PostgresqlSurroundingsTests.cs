@@ -14,7 +14,7 @@ public sealed class PostgresqlSurroundingsTests
     [Fact]
     public void Start_UnsafeConfiguration_IsRefused()
     {
-        Expect("NoSuperuserPassword", StartDecision.Password("", "md5", isImported: false));
+        Expect("NoRootPassword", StartDecision.Password("", "md5", isImported: false));
         Expect("", StartDecision.Password("", "md5", isImported: true));
         Expect("", StartDecision.Password("", "trust", isImported: false));
         Expect("PasswordLineBreak", StartDecision.Password("a\r", "md5", isImported: false));
@@ -84,14 +84,13 @@ public sealed class PostgresqlSurroundingsTests
         Assert.All(named, rule => Says("CAUSE", rule.Of("1.0", "CAUSE")));
         Says("Cannot connect to version 1.0: CAUSE. Check", Server.LoginFails.Of("1.0", "CAUSE"));
         Says("as postgres: CAUSE. If", ServerFacts.LoginFailsOnHost.Of("postgres", "CAUSE"));
-        Says("shop: no uuidv7. Change or drop it", Setbacks.Rejection("1.0", "shop", "no uuidv7"));
-        Says("METHOD. [DefinitionRejected]", Setbacks.Rejection("1.0", "shop", "set POSTGRES_COPY_METHOD"));
+        Says("shop: no uuidv7. Change or drop it", Setbacks.DefinitionRejected.Of("1.0", "shop", "no uuidv7"));
     }
 
     [Fact]
     public void Warnings_OfTheServer_PrecedeThoseOfDatabases()
     {
-        Finding database = Rule.Warning(Harm.None, "in database shop, a table has no key", id: "OfDatabase").Of();
+        Finding database = Rule.Warning(Harm.None, "a table has no key", id: "OfDatabase").Of() with { Database = "shop" };
         Finding[] found = [database, ConsumerDecision.SlotRenamed.Of("b", "c"), ConsumerDecision.SlotContinues.Of("a")];
 
         Expect("SlotRenamed SlotContinues OfDatabase", Check.ServerFirst(found));

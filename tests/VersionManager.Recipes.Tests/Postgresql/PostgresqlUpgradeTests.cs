@@ -22,7 +22,7 @@ public sealed class PostgresqlUpgradeTests
         ("", Stock),
         ("", Stock with { Plan = Plan with { To = new(12, 1) } }),
         ("SameMajorVersion", Stock with { Plan = Plan with { To = new(15, 2) } }),
-        ("UnsupportedMajor", Stock with { Plan = Plan with { From = new(13, 1), To = new(14, 1) } }),
+        ("UnsupportedVersion", Stock with { Plan = Plan with { From = new(13, 1), To = new(14, 1) } }),
         ("", Stock with { Server = Standby.Server }),
         ("SubscriptionBlocksUpgrade", Stock with { Server = Debian.Server with { HasSubscriptions = true } }),
     ];

@@ -51,7 +51,7 @@ public sealed class RedisImportTests
             ("NoServerAtPort", new(null, 1, true, 0, "")),
             ("UnitWithoutSystemd", new("a", 0, false, 0, "")),
             ("UnitNotRunning", new("a", 0, true, 0, "")),
-            ("UnitOfOtherProgram", new("a", 0, true, 5, "redis-sentinel"))
+            ("OtherProgram", new("a", 0, true, 5, "redis-sentinel"))
         );
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class RedisImportTests
         Expect(
             facts => facts.Check("redis-server"),
             ("", Running.Saying("module:name=bf module:name=lua module:name=vectorset")),
-            ("UnusableServer", Running with { Error = "NOAUTH" }),
+            ("LoginFailsOnHost", Running with { Error = "NOAUTH" }),
             ("SentinelNamed", Running.Saying("server_mode:sentinel")),
             ("StillLoading", Running.Saying("loading:1")),
             ("UnsupportedVersion", Running.Saying("redis_version:6.2.1")),
@@ -143,8 +143,8 @@ public sealed class RedisImportTests
                 }
             ),
             ("", Found.Saying(OfReplica)),
-            ("ImportOfStaleReplica", Found.Saying("role:slave")),
-            ("ChainedReplicas", Found.Saying($"{OfReplica} connected_slaves:1")),
+            ("ReplicaDisconnected", Found.Saying("role:slave")),
+            ("CascadingReplica", Found.Saying($"{OfReplica} connected_slaves:1")),
             ("ReplicasNotImported", Found.Saying("connected_slaves:1")),
             ("ClusterFileElsewhere", Peer.With("cluster-config-file", "/etc/nodes.conf")),
             ("ImportWithNodeDown", Peer with { Nodes = [Node("b", 1, "master,fail?")] }),
@@ -169,8 +169,8 @@ public sealed class RedisImportTests
             ("SiblingWithoutUnit", Decide([Found, Peer])),
             ("SiblingDiffers", Decide([Peer, Peer.With("masterauth", "a")])),
             ("SiblingWithSocket", Decide([Peer, Peer.With(Peer.Service with { Socket = "/s" })])),
-            ("MemberDiffers", Decide([Found.With("databases", "4")], primary)),
-            ("MemberDiffers", Decide([Found.With(Found.Service with { Data = "/data" })], primary))
+            ("ReplicaDiffers", Decide([Found.With("databases", "4")], primary)),
+            ("ReplicaDiffers", Decide([Found.With(Found.Service with { Data = "/data" })], primary))
         );
         HostPlan own = Decide([Found.With("maxmemory", "1").With("masterauth", "a")], primary).Plan;
         Assert.Equal("maxmemory \"1\"\n", own.Variables!["ORIGIN_CARRIED"]);
@@ -257,10 +257,10 @@ public sealed class RedisImportTests
             installed => (guest with { Installed = installed }).Check("redis-server", hasOwnPrograms: true),
             ("", "Redis server v=8.0.2 sha=0"),
             ("", "Redis server v=8.0.10 sha=0"),
-            ("HostPackageDiffers", "Redis server v=8.0.1 sha=0"),
-            ("HostPackageDiffers", "Redis server v=7.0.15 sha=0"),
-            ("HostPackageDiffers", "Redis server v=8.2.0 sha=0"),
-            ("HostPackageDiffers", "")
+            ("HostVersionDiffers", "Redis server v=8.0.1 sha=0"),
+            ("HostVersionDiffers", "Redis server v=7.0.15 sha=0"),
+            ("HostVersionDiffers", "Redis server v=8.2.0 sha=0"),
+            ("HostVersionDiffers", "")
         );
     }
 

@@ -84,11 +84,11 @@ public sealed class CutoverDriverTests : IDisposable
         [
             Finding.Fact(PlanTopic.Rollback, "version 1.0\nfollows"),
             Finding.Note("Copies 2 databases."),
-            Rule.Warning(Harm.None, "Slow.", id: "SlowerCopy").Of(),
+            Rule.Warning(Harm.None, "Slow.", id: "CopyIsLogical").Of(),
         ];
 
         Assert.Equal(
-            "warning: Slow. [CopyIsLogical] [SlowerCopy]|plan: copy Copies 2 databases.|plan: rollback Version 1.0 follows.|"
+            "warning: Slow. [CopyIsLogical]|plan: copy Copies 2 databases.|plan: rollback Version 1.0 follows.|"
                 + "Copies 2 databases. Version 1.0 follows.|",
             Run("check")
         );

@@ -189,7 +189,7 @@ DECLARE
     change text := vmproxy_cutover.find_change();
 BEGIN
     IF change IS NOT NULL THEN
-        RAISE 'Changed during the copy: % in database %. Switch again.', change, current_database();
+        RAISE 'Changed during the copy: % in database %. Try again.', change, current_database();
     END IF;
     IF NOT EXISTS (
         SELECT FROM pg_get_replication_slots() s

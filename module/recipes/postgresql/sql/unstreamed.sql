@@ -17,7 +17,7 @@ BEGIN
     END LOOP;
     SELECT gid INTO prepared FROM pg_prepared_xact();
     IF FOUND THEN
-        RAISE 'Prepared transaction ''%'' is open. Commit it or roll it back, and switch again.', prepared;
+        RAISE 'Prepared transaction ''%'' is open. Commit it or roll it back, and try again.', prepared;
     END IF;
 END $$;
 
