@@ -95,7 +95,7 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
             return new NodeState(snapshot);
         return NodeState.Bare(snapshot, nodes.TakeWhile(other => other.Name != snapshot.Name).Count()) with
         {
-            KeptSettings = file.Settings.Values.Contains(null)
+            KeptSettings = file.Settings.Values.Any(value => value is null)
                 ? await KeptData.ReadSettingNamesAsync(node.Connection, _application, cancellation).ConfigureAwait(false)
                 : [],
         };
