@@ -21,7 +21,7 @@ $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot '../scripts/build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot '../scripts/compose/VersionManager.Compose.psm1')
 Import-Module (Join-Path $PSScriptRoot '../scripts/cutover/VersionManager.Cutover.psm1')
-Import-Module (Join-Path $PSScriptRoot '../scripts/testbed/VersionManager.Testbed.psd1')
+Import-Module (Join-Path $PSScriptRoot '../module/testbed/VersionManager.Testbed.psd1')
 
 $methods = [ordered]@{ vmcompose = '`vmcompose upgrade`'; dump = 'dump and restore'; link = '`pg_upgrade --link`' }
 $machine = New-DockerHost "compose-$PID" -Tag 15, 18 -Program (Join-Path $Artifacts 'vmproxy/vmrecipe')

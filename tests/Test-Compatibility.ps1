@@ -4,14 +4,13 @@
 .DESCRIPTION
     The earlier build installs three testbed nodes and starts Redis with two replicas, SourceRouter, and a web application behind
     the gateway. While clients use all three, Install-VmNode replaces the daemons one at a time. Every guest must keep its process
-    id, and every acknowledged write must be present. No request may fail, except for one relayed connection that each earlier
-    daemon may reset as it stops. One new daemon is then restarted, with no such exception. The adopted guests run commands and
-    hooks, and are upgraded and stopped. From 0.2.0 on, an etcd cluster is also switched between the two builds' recipes after
-    each replacement.
+    id, and every acknowledged write must be present. No request may fail. One new daemon is then restarted. The adopted guests
+    run commands and hooks, and are upgraded and stopped. An etcd cluster is also switched between the two builds' recipes after
+    each replacement. The earlier build must be 0.6.0 or later.
 
     Needs root. A failed run leaves the nodes' logs and state files in out/compat/failed.
 .EXAMPLE
-    ./build.sh compat -From 2638c51
+    ./build.sh compat -From abdca0c4
 .EXAMPLE
     ./build.sh compat -FromBuild ../earlier-checkout/out
 #>

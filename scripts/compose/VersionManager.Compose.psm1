@@ -2,7 +2,7 @@
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
-Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
+Import-Module (Join-Path $PSScriptRoot '../../module/testbed/VersionManager.Testbed.psd1')
 Import-Module (Join-Path $PSScriptRoot '../cutover/VersionManager.Cutover.psm1')
 
 # Outside the checkout, where testbed hosts see it.

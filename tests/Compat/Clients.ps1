@@ -57,19 +57,14 @@ function Assert-Written {
     }
 }
 
-# No lookup may have failed, except by one reset for each earlier daemon that stopped. Returns the numbers of requests.
+# No lookup may have failed. Returns the numbers of requests.
 function Stop-Lookup {
     param([psobject] $Run)
     foreach ($transport in 'tcp', 'udp') {
         $load = $Run.Loads[$transport]
         if ($load.Client.Process.HasExited) { throw "The $transport client exited early." }
         $report = Stop-DemoClient -Demo $load
-        for ($index = 0; $index -lt $report.Failures.Count; $index++) {
-            $failure = "$($report.Failures[$index])"
-            $isReset = $transport -eq 'tcp' -and $index -in $Run.ResetLookups -and $failure -like '*reset*'
-            if (-not $isReset) { throw "A lookup over $transport failed: $failure" }
-            Write-Warning "A lookup was reset while an earlier daemon was replaced: $failure"
-        }
+        if ($report.Failures.Count) { throw "A lookup over $transport failed: $($report.Failures[0])" }
         '{0,9:n0} requests  sourcerouter-{1}' -f $report.Summary.sent, $transport
     }
 }

@@ -7,19 +7,16 @@ function Invoke-CompatibilityRun {
     }
     $run = New-Demo -Application sourcerouter -Nodes $Nodes -TimeoutSeconds $TimeoutSeconds -Artifacts $Artifacts `
         -Testbed "compat-$PID"
-    $hasModule = Test-Path -LiteralPath "$Earlier/module"
     $run | Add-Member @{
-        Earlier = $Earlier; HasModule = $hasModule
-        HasRecipes = -not $hasModule -or (Test-Path -LiteralPath "$Earlier/module/VersionManager/recipes")
-        Loads = @{}; ResetLookups = @(); ClusterKeys = [Collections.Generic.List[string]]::new()
+        Earlier = $Earlier; HasModule = Test-Path -LiteralPath "$Earlier/module"
+        Loads = @{}; ClusterKeys = [Collections.Generic.List[string]]::new()
     }
     $usersKey, $env:VM_FLEET_KEY = $env:VM_FLEET_KEY, "$($run.Folder)/fleet.pem"
     try {
         Start-EarlierFleet $run
         Update-Fleet -Run $run -MixedSeconds $MixedSeconds
         Update-Application $run
-        $other = $run.ResetLookups.Count ? ' other' : ''
-        "Passed: every guest kept its process id, no$other request failed, and every acknowledged write is present."
+        "Passed: every guest kept its process id, no request failed, and every acknowledged write is present."
     }
     catch {
         Write-Warning "The logs and state files are in $(Save-DemoEvidence $run "compat/failed/$($run.Testbed)")."
@@ -44,7 +41,7 @@ function Start-EarlierFleet {
     Write-Done $Run 'The earlier build runs redis, sourcerouter and notes'
     Publish-Version -Run $Run -Application notes -Major 2
     Write-Done $Run 'This module published notes 2.0 to the earlier daemons'
-    if ($Run.HasRecipes) { Start-Cluster $Run }
+    Start-Cluster $Run
     Start-Load $Run
     Wait-Load $Run
     Wait-Offload $Run
@@ -55,15 +52,12 @@ function Update-Fleet {
     $guests = @()
     foreach ($node in $Run.VmNodes) {
         $guests = @($guests + (Get-GuestIdentity $Run) | Sort-Object -Unique)
-        $failed = Measure-DemoClient -Demo $Run.Loads.tcp -Kind failure
         $result = $node | Install-VmNode -DaemonPath (Get-DemoArtifact -Demo $Run -Path 'vmproxy/vmproxy')
         if ("$($result.Action)" -ne 'Upgraded') { throw "$node was not upgraded ($($result.Action)): the builds are the same." }
         Assert-SameGuest -Run $Run -Expected $guests
         # The duration of the load on the mixed fleet, not a wait for anything.
         Start-Sleep -Seconds $MixedSeconds
         Wait-Load $Run
-        # A daemon up to 0.5.0 relays new connections for a moment after its offload sessions end, and then resets them.
-        if ((Measure-DemoClient -Demo $Run.Loads.tcp -Kind failure) -eq $failed + 1) { $Run.ResetLookups += $failed }
         Wait-Offload $Run
         Assert-SameGuest -Run $Run -Expected $guests
         Write-Done $Run "$node runs $($node.DaemonBuild); all $($guests.Count) guests kept their process ids"
@@ -73,13 +67,12 @@ function Update-Fleet {
             Publish-Version -Run $Run -Application sourcerouter -Major 2 -Node $node.Name
             Write-Done $Run 'sourcerouter 2.0 spread from the new daemon to the earlier ones'
         }
-        if (-not $Run.HasRecipes) { continue }
         # The mixed fleet is switched by a new daemon, and by an earlier one.
         if ($node -eq $Run.VmNodes[0]) { Switch-Cluster -Run $Run -Coordinator $node }
         if ($node -eq $Run.VmNodes[-2]) { Switch-Cluster -Run $Run -Coordinator $Run.VmNodes[-1] }
         if ($node -eq $Run.VmNodes[-1] -and $Run.HasModule) { Switch-Cluster -Run $Run -Coordinator $node }
     }
-    # Stop-Lookup accepts no failure of this restart.
+    # The new daemon must also hand over without a failure.
     $null = $Run.VmNodes[0] | Install-VmNode -DaemonPath (Get-DemoArtifact -Demo $Run -Path 'vmproxy/vmproxy') -Force
     Wait-Load $Run
     Wait-Offload $Run

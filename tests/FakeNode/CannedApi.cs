@@ -28,6 +28,9 @@ public sealed class CannedApi : IAsyncDisposable
     // The field that GET /v1/node gains when the node joins a fleet.
     private string _fleetKeys = "";
 
+    // The last deployment record that a client has stored.
+    private string _deployment = "null";
+
     private CannedApi(WebApplication application) => _application = application;
 
     /// <summary>The received requests, as <c>POST /v1/ports?x=y</c>, without their bodies.</summary>
@@ -52,6 +55,7 @@ public sealed class CannedApi : IAsyncDisposable
         _answers.Clear();
         _rollout = new();
         _fleetKeys = "";
+        _deployment = "null";
         _requests.Clear();
         Defaults();
     }
@@ -94,19 +98,22 @@ public sealed class CannedApi : IAsyncDisposable
         On(
             "GET /v1/node",
             """
-            {"id":"f00d","hostName":"fake","address":"192.0.2.7","uplink":"eth0","daemonVersion":"0.1.0",
+            {"id":"f00d","hostName":"fake","address":"192.0.2.7","uplink":"eth0","daemonVersion":"0.7.0",
             "started":"2026-01-02T03:04:05Z","residentBytes":20971520,"isolations":["Namespace","Uml"],"requiresSignature":false,
-            "capabilities":["application-user","batch-upload","fleet-key","guest-commands","guest-logs","release-clustered",
-            "release-host-ports","release-root","release-scratch","release-working-folder","signatures","withdraw"]}
+            "capabilities":["fleet-key-required"]}
             """
         );
         On("POST /v1/fleet/request", CertificateRequest);
+        On("GET /v1/app-health", "[]");
+        On("GET /v1/events", "[]");
         On("GET /v1/folders", "[]");
         On("GET /v1/gateway-settings", "[]");
         On("GET /v1/gateways", "[]");
         On("GET /v1/guests", "[]");
+        On("GET /v1/handovers", "[]");
         On("GET /v1/ports", "[]");
         On("GET /v1/settings", "[]");
+        On("GET /v1/shadows", "[]");
         On("GET /v1/versions", "[]");
         On("GET /v1/usage", "[]");
         On("GET /v1/upgrades", """{"sequence":1,"items":[]}""");
@@ -138,6 +145,11 @@ public sealed class CannedApi : IAsyncDisposable
             _shadowId = (string?)JsonNode.Parse(body.ToArray())?["shadow"]?["id"];
         if (key == "PUT /v1/fleet")
             _fleetKeys = $"\"fleetKeys\":{FingerprintsIn(JsonNode.Parse(body.ToArray())!)},";
+        if (
+            key.StartsWith("PUT /v1/deployments/", StringComparison.Ordinal)
+            && JsonNode.Parse(body.ToArray())?["record"] is { } record
+        )
+            _deployment = record.ToJsonString();
         CannedAnswer answer =
             http.Request.Path.StartsWithSegments("/v1/rollouts") && !_answers.ContainsKey(key)
                 ? await _rollout.AnswerAsync(http, body.ToArray())
@@ -163,14 +175,24 @@ public sealed class CannedApi : IAsyncDisposable
         await http.Response.WriteAsync(text);
     }
 
+    private CannedAnswer DefaultOf(string[] key) =>
+        key switch
+        {
+            ["GET ", "v1", "deployments", _] => new(
+                200,
+                $$"""{"record":{{_deployment}},"hasCheckpoint":false,"digests":{},"replaced":[],"runsWorker":true}"""
+            ),
+            ["GET ", "v1", "versions", _, _, "generation"] => new(200, """{"generation":0}"""),
+            ["GET ", ..] => CannedAnswer.Problem("NotFound", "No such path.", 404),
+            _ => new(202),
+        };
+
     private CannedAnswer Choose(string key)
     {
         // A last segment that the client makes up, such as a random id, is set as "*".
         string anyLast = key[..(key.LastIndexOf('/') + 1)] + "*";
         if ((_answers.GetValueOrDefault(key) ?? _answers.GetValueOrDefault(anyLast)) is not { } answers)
-            return key.StartsWith("GET ", StringComparison.Ordinal)
-                ? CannedAnswer.Problem("NotFound", "No such path.", 404)
-                : new CannedAnswer(202);
+            return DefaultOf(key.Split('/'));
         lock (answers)
         {
             answers.TryPeek(out CannedAnswer? answer);

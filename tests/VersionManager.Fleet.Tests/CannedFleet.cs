@@ -44,11 +44,9 @@ public sealed class CannedFleet(SshFixture ssh) : IAsyncLifetime
     }
 
     /// <summary>Both nodes run 1.0 and 2.0. With an active version they use the cutover strategy, and can switch.</summary>
-    internal void Reset(string? active = null, bool isClustered = false, bool canCopyOnly = true, bool hasRollouts = false)
+    internal void Reset(string? active = null, bool isClustered = false)
     {
         Output = new();
-        string copyOnly = canCopyOnly ? "\"copy-only\"," : "";
-        string rollouts = hasRollouts ? "\"rollouts\"," : "";
         foreach (int index in (int[])[0, 1])
         {
             this[index].Reset();
@@ -56,9 +54,8 @@ public sealed class CannedFleet(SshFixture ssh) : IAsyncLifetime
                 .On(
                     "GET /v1/node",
                     $$"""
-                    {"id":"{{index}}","hostName":"fake","address":"192.0.2.{{index + 1}}","uplink":"eth0","daemonVersion":"0.2.0",
-                     "started":"2026-01-02T03:04:05Z","residentBytes":1,"isolations":[],
-                     "capabilities":["client-fence","cutover",{{copyOnly}}{{rollouts}}"withdraw"]}
+                    {"id":"{{index}}","hostName":"fake","address":"192.0.2.{{index + 1}}","uplink":"eth0","daemonVersion":"0.7.0",
+                     "started":"2026-01-02T03:04:05Z","residentBytes":1,"isolations":[]}
                     """
                 );
             this[index]

@@ -15,8 +15,7 @@ internal static class StatusText
     {
         ContractsJson json = ContractsJson.Default;
         NodeInfo node = await GetAsync("node", json.NodeInfo);
-        IReadOnlyList<TrafficInfo> traffic =
-            node.Capabilities?.Contains(Capability.Cutover) == true ? (await GetAsync("traffic", json.TrafficList)).Items : [];
+        IReadOnlyList<TrafficInfo> traffic = (await GetAsync("traffic", json.TrafficList)).Items;
         IReadOnlyList<PortInfo> ports = await GetAsync("ports", json.IReadOnlyListPortInfo);
         UpgradeList upgrades = await GetAsync("upgrades", json.UpgradeList);
         string[] details =

@@ -55,10 +55,7 @@ public sealed class StopStateMigrationCommand : ApplicationActionCmdlet
         catch (ProblemException error) when (error.Code == ProblemCode.NotFound)
         {
             // The request to one member aborts a cluster's cutover, perhaps before the others get theirs.
-            NodeCapabilities capabilities = await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
-            TrafficInfo? traffic = capabilities.Has(Capability.Cutover)
-                ? await node.Client.FindTrafficAsync(application, cancellation).ConfigureAwait(false)
-                : null;
+            TrafficInfo? traffic = await node.Client.FindTrafficAsync(application, cancellation).ConfigureAwait(false);
             if (traffic is not { IsClustered: true, Cutover: { Reason: not null } cutover } || traffic.Active == cutover.To)
                 throw;
         }

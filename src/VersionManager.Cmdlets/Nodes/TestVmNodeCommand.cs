@@ -109,7 +109,7 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
                 ? "only releases of trusted publishers run"
                 : "the node runs any release, even an unsigned one. Install-VmNode -AllowedSigner changes that"
         );
-        string peers = node.Capabilities.Contains(Capability.FleetKeyRequired) ? "no host" : "any host";
+        string peers = node.HasDaemon(DaemonVersions.SafeDefaults) ? "no host" : "any host";
         yield return new NodeCheck(
             node.Name,
             "FleetKey",
@@ -125,7 +125,7 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
     {
         try
         {
-            await node.RefreshAsync(cancellation).ConfigureAwait(false);
+            (await node.RefreshAsync(cancellation).ConfigureAwait(false)).Require(node.Name, DaemonVersions.Oldest);
             return new NodeCheck(node.Name, "Daemon", true, false, $"{node.DaemonVersion} at {node.IPAddress}");
         }
         catch (NodeException error) when (node.IsConnected)

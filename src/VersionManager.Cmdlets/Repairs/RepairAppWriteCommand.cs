@@ -1,6 +1,5 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Writes;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Repairs;
@@ -81,7 +80,6 @@ public sealed class RepairAppWriteCommand : VersionActionCmdlet
         CancellationToken cancellation
     )
     {
-        await node.Client.RequireAsync(Capability.WriteJournal, "the write journal", cancellation).ConfigureAwait(false);
         var request = new RepairRequest(ids?.ToArray(), HookVersion, Command, TimeoutSec, AcceptGap);
         RepairResult result = await node.Client.PlanRepairAsync(key, request, cancellation).ConfigureAwait(false);
         string action =

@@ -97,7 +97,6 @@ public sealed class GetAppEventCommand : ApplicationQueryCmdlet
             node,
             async (target, _, cancellation) =>
             {
-                await target.Client.RequireAsync(Capability.Events, "events", cancellation).ConfigureAwait(false);
                 events.AddRange(await target.Client.FindEventsAsync(query, Matches, count, cancellation).ConfigureAwait(false));
                 if (only is null || events.Count > 0)
                     return;

@@ -33,7 +33,6 @@ public sealed class GetAppRolloutCommand : ApplicationQueryCmdlet
             async (target, _, cancellation) =>
             {
                 NodeInfo info = await target.RefreshAsync(cancellation).ConfigureAwait(false);
-                new NodeCapabilities(target.Name, info).Require(Capability.Rollouts, "rollouts");
                 foreach (RolloutStatus status in await target.Client.GetRolloutsAsync(cancellation).ConfigureAwait(false))
                 {
                     if (status.Record is null || !applications.Matches(status.Application))

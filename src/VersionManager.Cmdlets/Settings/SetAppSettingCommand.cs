@@ -58,10 +58,7 @@ public sealed class SetAppSettingCommand : ApplicationActionCmdlet
                 application,
                 Name,
                 (client, token) => client.ReapplySettingAsync(application, Name, token)
-            )
-            {
-                Reapplies = true,
-            };
+            );
             if (Reapply && Confirmed(node.Name, $"Reapply the change to {Name} of {application}"))
                 Enqueue(node, repeat.RunAsync);
             return;

@@ -10,18 +10,11 @@ namespace VersionManager.Cmdlets;
 /// <param name="send">Sends the request.</param>
 internal sealed class SettingChange(string application, string name, Func<NodeClient, CancellationToken, Task> send)
 {
-    /// <summary>Whether it repeats an undone change. -NoRollback needs no check: older daemons restore nothing.</summary>
-    public bool Reapplies { get; init; }
-
     /// <summary>The new value; null if it is removed or not known.</summary>
     public string? Value { get; init; }
 
     public async Task RunAsync(VmNode node, PipelineOutput output, CancellationToken cancellation)
     {
-        NodeCapabilities daemon = await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
-        daemon.Require(Capability.Settings, "application settings");
-        if (Reapplies)
-            daemon.Require(Capability.SettingRollback, "restoring settings (-Reapply)");
         IReadOnlyList<PortInfo> ports =
             name == PoolerName.PortVariable ? await node.Client.GetPortsAsync(cancellation).ConfigureAwait(false) : [];
         await send(node.Client, cancellation).ConfigureAwait(false);
@@ -30,8 +23,6 @@ internal sealed class SettingChange(string application, string name, Func<NodeCl
                 $"{node.Name}: the pooler of {application} closes port {left.Port} and its clients' connections"
                     + (Value is null ? $", unless {name} still names that port." : ".")
             );
-        if (!daemon.Has(Capability.SettingRollback))
-            return;
         Version[] pending =
         [
             .. (await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false))

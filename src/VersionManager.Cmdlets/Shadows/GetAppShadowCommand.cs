@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -18,10 +17,5 @@ public sealed class GetAppShadowCommand : ApplicationQueryCmdlet
     private protected override void ProcessNode(NodeReference node) => List(node, QueryAsync, shadow => shadow.Application);
 
     private static async Task<IEnumerable<AppShadow>> QueryAsync(VmNode node, CancellationToken cancellation) =>
-        (await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false)).Has(Capability.Shadows)
-            ? (await node.Client.GetShadowsAsync(cancellation).ConfigureAwait(false)).Select(info => new AppShadow(
-                node.Name,
-                info
-            ))
-            : [];
+        (await node.Client.GetShadowsAsync(cancellation).ConfigureAwait(false)).Select(info => new AppShadow(node.Name, info));
 }

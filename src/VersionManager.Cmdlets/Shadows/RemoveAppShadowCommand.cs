@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Cmdlets;
@@ -36,7 +35,6 @@ public sealed class RemoveAppShadowCommand : ApplicationActionCmdlet
             node,
             async (target, output, cancellation) =>
             {
-                await target.Client.RequireAsync(Capability.Shadows, "shadow versions", cancellation).ConfigureAwait(false);
                 if (await target.Client.FindShadowAsync(application, cancellation).ConfigureAwait(false) is { } shadow)
                     await new ShadowMember(node)
                         .RemoveAsync(application, shadow.Id, AbandonCleanup, cancellation)

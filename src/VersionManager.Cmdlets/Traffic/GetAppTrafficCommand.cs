@@ -29,7 +29,6 @@ public sealed class GetAppTrafficCommand : ApplicationQueryCmdlet
 
     private static async Task<IEnumerable<AppTraffic>> QueryAsync(VmNode node, CancellationToken cancellation)
     {
-        await node.Client.RequireAsync(Capability.Cutover, "Get-AppTraffic", cancellation).ConfigureAwait(false);
         TrafficList list = await node.Client.GetTrafficAsync(null, null, 0, cancellation).ConfigureAwait(false);
         return list.Items.Select(traffic => new AppTraffic(node.Name, traffic));
     }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet;
@@ -35,7 +34,6 @@ public sealed class GetAppHealthCommand : VersionQueryCmdlet
 
     private async Task<IEnumerable<AppHealth>> QueryAsync(VmNode node, CancellationToken cancellation)
     {
-        await node.Client.RequireAsync(Capability.AppHealth, "health checks", cancellation).ConfigureAwait(false);
         var all = await node.Client.GetAppHealthAsync(null, history: false, cancellation).ConfigureAwait(false);
         foreach (AppHealthInfo health in all)
             _running[health.Application] = true;

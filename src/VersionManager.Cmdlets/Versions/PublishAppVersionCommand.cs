@@ -94,7 +94,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
 
     private void PublishVersions()
     {
-        Prepare((publication, targets) => publication.CheckDaemonsAsync(targets));
+        Prepare((publication, targets) => publication.CheckPeersAsync(targets));
         if (!NoStart)
             WarnOfDataLoss();
         _asked.RemoveAll(asked => !IsConfirmed(asked.Node, asked.Release));

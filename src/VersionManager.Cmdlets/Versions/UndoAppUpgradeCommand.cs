@@ -84,7 +84,7 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
             Version?[] versions = [.. application.Select(a => a.Version).Distinct()];
             RollbackPlan? plan = Prepare(
                 $"Planning the rollback of {application.Key}",
-                work => new RollbackPlanner(Options, work).PlanUndoAsync(application.Key, nodes, versions, Obsolete, AllowMixed)
+                work => new RollbackPlanner(Options, work).PlanUndoAsync(application.Key, nodes, versions, AllowMixed)
             );
             if (plan is not ({ Nodes.Count: > 0 } or { ClosesRollout: true }) || !IsConfirmed(plan))
                 continue;
@@ -144,7 +144,7 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
         _advice = $"The older version is still starting. Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish.";
         RollbackPlan? ready = Prepare(
             $"Starting the older version of {plan.Application}",
-            work => new KeptRestart(plan, Options, work).RunAsync(nodes, Obsolete, AllowMixed)
+            work => new KeptRestart(plan, Options, work).RunAsync(nodes, AllowMixed)
         );
         // The first question could not show the cutovers' pauses and losses.
         if (ready is not { Cutovers.Count: > 0 } || IsConfirmed(ready))

@@ -72,7 +72,7 @@ public record AppVersionInfo(
     /// <summary>The reference and digest of the image that was pulled from a registry; null if none was.</summary>
     public string? Image { get; init; }
 
-    /// <summary>Whether a running version works; null for others, and from older daemons.</summary>
+    /// <summary>Whether a running version works; null for others.</summary>
     public HealthState? Health { get; init; }
 
     /// <summary>The names of the settings that were set or removed since its application started; null for none.</summary>
@@ -84,11 +84,11 @@ public record AppVersionInfo(
     /// <summary>Whether the release has run on the node, so that no other release of this version can replace it.</summary>
     public bool HasServed { get; init; }
 
-    /// <summary>The host paths of the version's state folders; null if it has none yet, and from older daemons.</summary>
+    /// <summary>The host paths of the version's state folders; null if it has none yet.</summary>
     public IReadOnlyList<string>? StatePath { get; init; }
 
     /// <summary>Whether a rollback by cutover goes here: of the older versions that run, it was active last. Null without the
-    /// cutover strategy, and from older daemons.</summary>
+    /// cutover strategy.</summary>
     public bool? IsRollbackTarget { get; init; }
 
     /// <summary>Whether a rollback may start it again after a stop: it has had clients, and would not serve stale data.</summary>
@@ -101,14 +101,14 @@ public record AppVersionInfo(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasMissedWrites { get; init; }
 
-    /// <summary>Whether its log is on the node; false from older daemons.</summary>
+    /// <summary>Whether its log is on the node.</summary>
     public bool HasLog { get; init; }
 
     /// <summary>What may be lost although the version runs, such as files outside its state folders; null for nothing.</summary>
     public string? Warning { get; init; }
 
-    /// <summary>The gateway requests that were still in flight when it was stopped. Null unless the running daemon stopped it,
-    /// and from older daemons.</summary>
+    /// <summary>The gateway requests that were still in flight when it was stopped. Null unless the running daemon stopped
+    /// it.</summary>
     public int? CutRequests { get; init; }
 
     /// <summary>The WebSockets, event streams and connections of direct clients that the stop closed; null likewise.</summary>

@@ -49,10 +49,10 @@ public sealed record DeployedHost(string Id, string Name, string Host, int? Port
 /// <param name="Digests">For each secret, the hexadecimal HMAC-SHA256 of its value, keyed with the request's salt.</param>
 public sealed record DeploymentInfo(DeploymentRecord? Record, bool HasCheckpoint, IReadOnlyDictionary<string, string> Digests)
 {
-    /// <summary>One entry for each release that upgraded the node, oldest first; null before 0.5.0.</summary>
+    /// <summary>One entry for each release that upgraded the node, oldest first.</summary>
     public IReadOnlyList<ReplacedSettings>? Replaced { get; init; }
 
-    /// <summary>Whether the node runs the active version's worker; null before 0.6.0.</summary>
+    /// <summary>Whether the node runs the active version's worker.</summary>
     public bool? RunsWorker { get; init; }
 }
 

@@ -35,14 +35,14 @@ public sealed record NodeInfo(
 )
 {
     /// <summary>The version and the commit that the daemon was built from, such as <c>0.2.0+1a2b3c4</c>; only the version for a
-    /// build outside a Git checkout. Null from a 0.1.0 daemon.</summary>
+    /// build outside a Git checkout.</summary>
     public string? DaemonBuild { get; init; }
 
     /// <summary>Behind 1:1 NAT, the address of <see cref="Uplink"/>, which guests see as their own. Null if that is
     /// <see cref="Address"/>.</summary>
     public string? InterfaceAddress { get; init; }
 
-    /// <summary>The node's architecture: <c>amd64</c> or <c>arm64</c>. Null from a 0.1.0 daemon, which is amd64.</summary>
+    /// <summary>The node's architecture: <c>amd64</c> or <c>arm64</c>.</summary>
     public string? Architecture { get; init; }
 
     /// <summary>The configured address of the metrics listener; null for none.</summary>
@@ -54,6 +54,6 @@ public sealed record NodeInfo(
     /// <summary>The etcd coordinator; null for none.</summary>
     public CoordinatorInfo? Coordinator { get; init; }
 
-    /// <summary>The daemon's features (<see cref="Capability"/>). Null from a 0.1.0 daemon.</summary>
+    /// <summary>The daemon's features up to 0.7.0. Later ones are not listed.</summary>
     public IReadOnlyList<string>? Capabilities { get; init; }
 }

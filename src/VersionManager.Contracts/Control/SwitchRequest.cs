@@ -27,8 +27,7 @@ public sealed record SwitchRequest(
     /// <summary>The ids of the harmful findings that the operator accepts, or kinds of harm; null for none.</summary>
     public IReadOnlyList<string>? Accept { get; init; }
 
-    /// <summary>Makes the cutover wait after its pre-copy. Older daemons ignore this field, so start such a cutover with
-    /// <c>POST .../copy</c>, which they refuse.</summary>
+    /// <summary>Makes the cutover wait after its pre-copy. Only <c>POST .../copy</c> accepts it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CopyOnly { get; init; }
 }
@@ -56,13 +55,13 @@ public sealed record SwitchPlan(
     /// <summary>The generation of the cluster after the commit, or of the node if it switches by itself.</summary>
     public long Generation { get; init; }
 
-    /// <summary>The warnings of the members' check hooks; null from older daemons.</summary>
+    /// <summary>The warnings of the members' check hooks.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
     /// <summary>What the notes say, one fact at a time; null if no check hook has printed any.</summary>
     public IReadOnlyList<PlanFact>? Facts { get; init; }
 
-    /// <summary>The source's open connections; null from older daemons.</summary>
+    /// <summary>The source's open connections.</summary>
     public IReadOnlyList<PlannedClients>? Clients { get; init; }
 
     /// <summary>Whether the members switch together.</summary>

@@ -11,7 +11,7 @@ public sealed record RequestStatistics(long Errors, LatencyHistogram Latency)
     public static RequestStatistics Empty { get; } = new(0, LatencyHistogram.Empty);
 
     /// <summary>For each request, how long the gateway then took to respond to the daemon's poll. No release has a part in
-    /// that work, so it shows how busy the host was. Null outside the samples of rollouts, and from older daemons.</summary>
+    /// that work, so it shows how busy the host was. Null outside the samples of rollouts.</summary>
     public LatencyHistogram? PollTimes { get; init; }
 
     /// <summary>The number of requests, including the failed ones.</summary>

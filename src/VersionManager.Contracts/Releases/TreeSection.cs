@@ -4,9 +4,8 @@ namespace VersionManager.Contracts.Releases;
 
 /// <summary>Reads and writes the files, links and empty folders in <c>release.json</c>.</summary>
 /// <remarks>
-/// Empty folders are stored under <c>$schema</c>, the only field whose content 0.1.0 daemons ignore. Those daemons always ran
-/// such applications without the folders. A new top-level field would make them reject the release, and it could not be removed
-/// for them without breaking the signature. The image that the files came from is stored there for the same reason.
+/// Empty folders, and the image that the files came from, are stored under <c>$schema</c>. Signed releases have them there, and
+/// their bytes cannot change.
 /// </remarks>
 internal static class TreeSection
 {

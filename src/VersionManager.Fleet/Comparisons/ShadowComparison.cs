@@ -29,9 +29,6 @@ internal sealed class ShadowComparison(string application, Version? version, Fle
         Version[] versions = [.. members.Select(member => member.Info!.Version).Distinct().Order()];
         foreach ((NodeReference node, Exception error) in result.Failures)
         {
-            // An old daemon has no shadow, so it only matters if no other node has one.
-            if (versions.Length > 0 && error is NodeException { Kind: NodeErrorKind.CapabilityMissing })
-                continue;
             work.Fail(error, node.Name);
             members.Add(new ShadowMember(node));
             members[^1].Fail(error);
@@ -48,7 +45,6 @@ internal sealed class ShadowComparison(string application, Version? version, Fle
 
     private async Task<ShadowInfo?> FindAsync(VmNode node, CancellationToken cancellation)
     {
-        await node.Client.RequireAsync(Capability.Shadows, "comparisons", cancellation).ConfigureAwait(false);
         ShadowInfo? shadow = await node.Client.FindShadowAsync(application, cancellation).ConfigureAwait(false);
         if (shadow is null || shadow.Version != (version ?? shadow.Version))
             return null;

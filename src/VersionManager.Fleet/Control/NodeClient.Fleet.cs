@@ -6,13 +6,10 @@ namespace VersionManager.Fleet;
 internal sealed partial class NodeClient
 {
     /// <summary>The node's request for a certificate, in PEM.</summary>
-    public async Task<string> RequestCertificateAsync(CancellationToken cancellation)
-    {
-        await RequireAsync(Capability.FleetKey, "fleet keys", cancellation).ConfigureAwait(false);
-        return Encoding.ASCII.GetString(
+    public async Task<string> RequestCertificateAsync(CancellationToken cancellation) =>
+        Encoding.ASCII.GetString(
             await SendAsync(HttpMethod.Post, "/v1/fleet/request", null, TimeSpan.Zero, cancellation).ConfigureAwait(false)
         );
-    }
 
     /// <summary>Makes the node join a fleet.</summary>
     public Task JoinFleetAsync(JoinFleetRequest request, CancellationToken cancellation) =>

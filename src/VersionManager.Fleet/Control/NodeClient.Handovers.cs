@@ -8,7 +8,6 @@ internal sealed partial class NodeClient
     /// <summary>Checks an import, restart or export, and changes nothing.</summary>
     public async Task<HostPlan> PlanHandoverAsync(string application, HandoverRequest request, CancellationToken cancellation)
     {
-        await RequireAsync(Capability.Handovers, "imports, restarts and exports", cancellation).ConfigureAwait(false);
         if (request.Kind == HandoverKind.Import)
             await RequireImportsAsync(cancellation).ConfigureAwait(false);
         return await ReadAsync(
@@ -19,8 +18,7 @@ internal sealed partial class NodeClient
     }
 
     /// <summary>Refuses a daemon whose import would drop the unit's address filter and variables.</summary>
-    public Task RequireImportsAsync(CancellationToken cancellation) =>
-        RequireAsync(Capability.UnitRestrictions, "imports that keep a unit's restrictions", cancellation);
+    public Task RequireImportsAsync(CancellationToken cancellation) => RequireAsync(DaemonVersions.SafeDefaults, cancellation);
 
     /// <summary>Starts one, which the node then finishes or reverts by itself.</summary>
     public Task<HandoverInfo> StartHandoverAsync(string application, HandoverRequest request, CancellationToken cancellation) =>

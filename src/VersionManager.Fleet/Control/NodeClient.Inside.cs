@@ -23,7 +23,6 @@ internal sealed partial class NodeClient
         CancellationToken cancellation
     )
     {
-        await RequireAsync(Capability.GuestLogs, "reading logs", cancellation).ConfigureAwait(false);
         await ReadLinesAsync(
                 new HttpRequestMessage(
                     HttpMethod.Get,
@@ -51,7 +50,6 @@ internal sealed partial class NodeClient
         CancellationToken cancellation
     )
     {
-        await RequireAsync(Capability.GuestCommands, "commands in guests", cancellation).ConfigureAwait(false);
         GuestCommandOutput? last = null;
         await ReadLinesAsync(
                 new HttpRequestMessage(HttpMethod.Post, $"/v1/guests/{Version(application, version)}/commands")
@@ -67,7 +65,7 @@ internal sealed partial class NodeClient
                 cancellation
             )
             .ConfigureAwait(false);
-        return last?.ExitStatus is null ? throw _channel.Ended(new EndOfStreamException()) : last;
+        return last?.ExitStatus is null ? throw channel.Ended(new EndOfStreamException()) : last;
     }
 
     /// <summary>Runs a command in a version's guest, and streams its bytes in both directions.</summary>
@@ -80,7 +78,6 @@ internal sealed partial class NodeClient
         CancellationToken cancellation
     )
     {
-        await RequireAsync(Capability.GuestAttach, "passing bytes to and from commands", cancellation).ConfigureAwait(false);
         using var request = new HttpRequestMessage(
             HttpMethod.Post,
             $"/v1/guests/{Version(application, version)}/attach{Query(("raw", streams.IsRaw ? "true" : null))}"
@@ -98,7 +95,7 @@ internal sealed partial class NodeClient
             throw ToException(request, response, await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
         using var attached = new CommandConnection(
             await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false),
-            _channel.Ended
+            channel.Ended
         );
         CommandFrame last = await attached
             .RunAsync(JsonSerializer.SerializeToUtf8Bytes(command, ContractsJson.Default.GuestCommandLine), streams, cancellation)
@@ -152,7 +149,7 @@ internal sealed partial class NodeClient
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
             cancellation.ThrowIfCancellationRequested();
-            throw _channel.Ended(error);
+            throw channel.Ended(error);
         }
     }
 }

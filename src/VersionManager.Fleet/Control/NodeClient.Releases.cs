@@ -29,22 +29,6 @@ internal sealed partial class NodeClient
     public Task UploadFilesAsync(string application, Version version, HttpContent files, CancellationToken cancellation) =>
         SendAsync(HttpMethod.Post, $"/v1/releases/{Version(application, version)}/files", files, UploadTime(files), cancellation);
 
-    /// <summary>Sends one missing file, whose length must be known.</summary>
-    public Task UploadFileAsync(
-        string application,
-        Version version,
-        string sha256,
-        HttpContent file,
-        CancellationToken cancellation
-    ) =>
-        SendAsync(
-            HttpMethod.Put,
-            $"/v1/releases/{Version(application, version)}/files/{sha256}",
-            file,
-            UploadTime(file),
-            cancellation
-        );
-
     /// <summary>Ends an upload; the node verifies the files and, if told to, starts the upgrade to the version.</summary>
     public Task CommitReleaseAsync(
         string application,
@@ -84,15 +68,11 @@ internal sealed partial class NodeClient
         SendAsync(HttpMethod.Get, $"/v1/releases/{Version(application, version)}", null, TimeSpan.Zero, cancellation);
 
     /// <summary>Rolls back from a version to an older one.</summary>
-    public async Task<RollBackResult> RollBackAsync(string application, RollBackRequest request, CancellationToken cancellation)
-    {
-        if (!request.Obsolete)
-            (await GetCapabilitiesAsync(cancellation).ConfigureAwait(false)).RequireWithdraw();
-        return Read(
-            await PostAsync($"/v1/versions/{Escape(application)}/rollback", request, cancellation).ConfigureAwait(false),
+    public Task<RollBackResult> RollBackAsync(string application, RollBackRequest request, CancellationToken cancellation) =>
+        ReadAsync(
+            PostAsync($"/v1/versions/{Escape(application)}/rollback", request, cancellation),
             ContractsJson.Default.RollBackResult
         );
-    }
 
     /// <summary>The usage of versions of one application, or of all.</summary>
     public Task<IReadOnlyList<AppUsageInfo>> GetUsageAsync(string? application, CancellationToken cancellation) =>

@@ -6,11 +6,8 @@ namespace VersionManager.Fleet;
 internal sealed partial class NodeClient
 {
     /// <summary>The settings of all applications, without the values of secrets.</summary>
-    public async Task<IReadOnlyList<SettingInfo>> GetSettingsAsync(CancellationToken cancellation)
-    {
-        await RequireAsync(Capability.Settings, "application settings", cancellation).ConfigureAwait(false);
-        return await GetAsync("/v1/settings", ContractsJson.Default.IReadOnlyListSettingInfo, cancellation).ConfigureAwait(false);
-    }
+    public Task<IReadOnlyList<SettingInfo>> GetSettingsAsync(CancellationToken cancellation) =>
+        GetAsync("/v1/settings", ContractsJson.Default.IReadOnlyListSettingInfo, cancellation);
 
     /// <summary>Adds or replaces a setting.</summary>
     public Task SetSettingAsync(string application, string name, SetSettingRequest request, CancellationToken cancellation) =>

@@ -10,12 +10,15 @@ namespace VersionManager.Fleet;
 
 /// <summary>The client of a node's control API, with a method for each of its requests.</summary>
 /// <remarks>Every method throws <see cref="NodeException"/> when the daemon cannot be reached and <see cref="ProblemException"/>
-/// when it refuses.</remarks>
-internal sealed partial class NodeClient(NodeConnection connection) : IDisposable
+/// when it refuses. A daemon before <see cref="DaemonVersions.Oldest"/> is only asked for its description.</remarks>
+internal sealed partial class NodeClient(NodeConnection connection, ControlChannel channel, bool acceptsAnyDaemon = false)
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(100);
 
-    private readonly ControlChannel _channel = new(connection);
+    private const string NodePath = "/v1/node";
+
+    // Only success is remembered: another operator may upgrade the daemon, and nobody downgrades one.
+    private volatile bool _isSupported;
 
     /// <summary>Returns once the daemon answers. One that reports a full disk or damaged rules serves all the same.</summary>
     public async Task CheckAsync(CancellationToken cancellation)
@@ -27,21 +30,18 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
     /// <summary>The node, as its daemon describes it.</summary>
     public async Task<NodeInfo> GetNodeAsync(CancellationToken cancellation)
     {
-        byte[] response = await SendAsync(HttpMethod.Get, "/v1/node", null, TimeSpan.Zero, cancellation).ConfigureAwait(false);
+        byte[] response = await SendAsync(HttpMethod.Get, NodePath, null, TimeSpan.Zero, cancellation).ConfigureAwait(false);
         NodeInfo info = Read(response, ContractsJson.Default.NodeInfo);
-        return info with { Capabilities = info.Capabilities ?? NodeCapabilities.Infer(response) };
+        _isSupported = info.IsAtLeast(DaemonVersions.Oldest);
+        return info;
     }
 
-    /// <summary>What the daemon supports. Never cached, because another operator may replace the daemon.</summary>
-    public async Task<NodeCapabilities> GetCapabilitiesAsync(CancellationToken cancellation) =>
-        new(connection.Name, await GetNodeAsync(cancellation).ConfigureAwait(false));
+    /// <summary>Fails if the daemon is older than a version.</summary>
+    public async Task RequireAsync(Version needed, CancellationToken cancellation) =>
+        (await GetNodeAsync(cancellation).ConfigureAwait(false)).Require(connection.Name, needed);
 
-    /// <summary>Fails unless the daemon has a capability; see <see cref="NodeCapabilities.Require"/>.</summary>
-    public async Task RequireAsync(string capability, string feature, CancellationToken cancellation) =>
-        (await GetCapabilitiesAsync(cancellation).ConfigureAwait(false)).Require(capability, feature);
-
-    /// <inheritdoc/>
-    public void Dispose() => _channel.Dispose();
+    /// <summary>Closes the channel, also for other clients that share it.</summary>
+    public void Close() => channel.Dispose();
 
     private Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation, int waitSeconds = 0) =>
         ReadAsync(SendAsync(HttpMethod.Get, path, null, TimeSpan.FromSeconds(waitSeconds), cancellation), type);
@@ -83,13 +83,15 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
         HttpCompletionOption read = HttpCompletionOption.ResponseContentRead
     )
     {
+        if (!acceptsAnyDaemon && !_isSupported && request.RequestUri?.OriginalString != NodePath)
+            await RequireAsync(DaemonVersions.Oldest, cancellation).ConfigureAwait(false);
         if (request.Method != HttpMethod.Get)
             request.Headers.Add(AppEventInfo.OperatorHeader, Escape(OperatorName.Current));
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(deadline);
         try
         {
-            return await _channel.SendAsync(request, read, limit.Token).ConfigureAwait(false);
+            return await channel.SendAsync(request, read, limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {

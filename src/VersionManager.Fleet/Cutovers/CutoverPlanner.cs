@@ -17,12 +17,6 @@ internal sealed class CutoverPlanner(CutoverOptions options, FleetWork work)
     public async Task<IReadOnlyList<PlannedCutover>> PlanAsync(TrafficSurvey survey, Func<NodeTraffic, Version?> targetOf)
     {
         NodeTraffic[] affected = [.. survey.Nodes.Where(node => node.Versions.Count > 0)];
-        foreach (NodeTraffic node in affected)
-        {
-            node.Capabilities.Require(Capability.Cutover, "cutovers");
-            if (options.CopyOnly)
-                node.Capabilities.Require(Capability.CopyOnly, "-CopyOnly");
-        }
         if (!await new SigningCheck(options.Signer, work).AllowsAsync(survey.Application, affected).ConfigureAwait(false))
         {
             HasFailures = true;

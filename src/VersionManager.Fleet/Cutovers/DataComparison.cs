@@ -66,9 +66,6 @@ internal sealed class DataComparison(string application, Version? version, Fleet
         Task showing = Task.CompletedTask;
         try
         {
-            await node
-                .Client.RequireAsync(Capability.DataComparison, "Compare-AppVersion -Data", done.Token)
-                .ConfigureAwait(false);
             if (await node.Client.FindTrafficAsync(application, done.Token).ConfigureAwait(false) is not { } traffic)
                 return;
             _traffic[node.Name] = traffic;

@@ -1,4 +1,3 @@
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Fleet.Cutovers;
@@ -15,7 +14,6 @@ internal static class FollowerRebuild
         CancellationToken cancellation
     )
     {
-        await node.Client.RequireAsync(Capability.FollowerRebuild, "Sync-AppVersion -Data", cancellation).ConfigureAwait(false);
         return new(
             node.Name,
             await node.Client.RebuildFollowerAsync(application, older, consent, cancellation).ConfigureAwait(false)

@@ -59,11 +59,8 @@ internal sealed class NodePoller(string name, Func<CancellationToken, Task<VmNod
     {
         NodeClient client = node.Client;
         NodeInfo info = await node.RefreshAsync(cancellation).ConfigureAwait(false);
-        var daemon = new NodeCapabilities(name, info);
         IReadOnlyList<AppVersionInfo> versions = await client.GetVersionsAsync(cancellation).ConfigureAwait(false);
-        IReadOnlyList<RolloutStatus> rollouts = daemon.Has(Capability.Rollouts)
-            ? await client.GetRolloutsAsync(cancellation).ConfigureAwait(false)
-            : [];
+        IReadOnlyList<RolloutStatus> rollouts = await client.GetRolloutsAsync(cancellation).ConfigureAwait(false);
         return new(name)
         {
             Info = info,
@@ -74,13 +71,9 @@ internal sealed class NodePoller(string name, Func<CancellationToken, Task<VmNod
                     .Where(status => status.Record is not null && shows(status.Application))
                     .Select(status => (status, new ParsedRecord(status.Record!))),
             ],
-            Health = daemon.Has(Capability.AppHealth)
-                ? await client.GetAppHealthAsync(null, history: false, cancellation).ConfigureAwait(false)
-                : [],
-            Traffic = daemon.Has(Capability.Cutover)
-                ? (await client.GetTrafficAsync(null, null, 0, cancellation).ConfigureAwait(false)).Items
-                : [],
-            Events = daemon.Has(Capability.Events) ? await ReadEventsAsync(client, cancellation).ConfigureAwait(false) : [],
+            Health = await client.GetAppHealthAsync(null, history: false, cancellation).ConfigureAwait(false),
+            Traffic = (await client.GetTrafficAsync(null, null, 0, cancellation).ConfigureAwait(false)).Items,
+            Events = await ReadEventsAsync(client, cancellation).ConfigureAwait(false),
         };
     }
 

@@ -77,7 +77,7 @@ internal static class NodeRows
         {
             { Restarts: > 0 } health => new($"{health.Health}, restarts: {health.Restarts}", Color.Olive),
             { Health: HealthState.Healthy } => new("Healthy", Color.Green),
-            _ => Cell.Dim(node.Info?.Capabilities?.Contains(Capability.AppHealth) == true ? "Unknown" : "old daemon"),
+            _ => Cell.Dim("Unknown"),
         };
     }
 

@@ -4,7 +4,7 @@ using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Fleet.Dashboard;
 
-/// <summary>The result of polling a node. What an old daemon does not report stays empty.</summary>
+/// <summary>The result of polling a node.</summary>
 internal sealed record NodeStatus(string Name)
 {
     /// <summary>Null before the first response, and after a failure.</summary>

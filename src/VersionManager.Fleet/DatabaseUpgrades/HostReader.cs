@@ -13,8 +13,6 @@ internal sealed class HostReader(VmNode node, FleetWork work)
 
     public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
 
-    private static readonly Version OldestDaemon = new(0, 5);
-
     /// <summary>Whether the last handover has left the server in a guest.</summary>
     public static bool IsManaged(HandoverInfo? last) =>
         last
@@ -45,11 +43,6 @@ internal sealed class HostReader(VmNode node, FleetWork work)
         // The fleet key is the last step of an installation.
         if (facts.IsTemporary && node.FleetKeys.Count == 0)
             return new(DaemonState.Incomplete, []);
-        if (!Version.TryParse(node.DaemonVersion, out Version? version) || version < OldestDaemon)
-            throw NodeErrorKind.CapabilityMissing.At(
-                node.Name,
-                $"its daemon {node.DaemonVersion} is too old for this command. Upgrade it with Install-VmNode."
-            );
         return await ReadIdleAsync(facts.IsTemporary ? DaemonState.Temporary : DaemonState.Permanent).ConfigureAwait(false);
     }
 

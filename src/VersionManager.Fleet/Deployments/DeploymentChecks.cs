@@ -79,15 +79,9 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
         if (Names(observed.Nodes.Where(node => node.Snapshot.Error is not null)) is { } down)
             yield return $"The file cannot be applied to {down}. A node that returns keeps its settings until the next run, "
                 + "and starts no version that needs others.";
-        if (Names(observed.Nodes.Where(node => node is { Snapshot.Error: null, Deployment: null })) is { } outdated)
-            yield return $"The daemons of {outdated} are too old to remove what is deleted from the file, and to gate or undo a "
-                + "rolling restart. Upgrade them with Install-VmNode.";
         foreach (NodeState node in plan.NodesOf(Drain).Where(node => node.Snapshot.Error is not null))
             yield return $"{node} is no longer in the file, but cannot be stopped. {node.Snapshot.Error} "
                 + "If it still serves, connect to it and run Stop-AppVersion -NotObsolete -Accept StopsApplication.";
-        if (NodeNames.Of(UnrecordedHosts()) is [_, ..] former)
-            yield return $"The last rollout included {former}, but there is no record that the file did. "
-                + "If the application should stop there, run Stop-AppVersion -NotObsolete -Accept StopsApplication.";
         IEnumerable<string> recorded = observed.Nodes.SelectMany(node => node.Record?.Hosts ?? []).Select(host => host.Name);
         if (NodeNames.Of(file.Untagged.Intersect(recorded)) is [_, ..] untagged)
             yield return $"Rollout.Tag no longer selects {untagged}. The application stays there as it is.";
@@ -120,21 +114,9 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
             yield return $"WorkerHost '{host}' is not one of the file's hosts: {NodeNames.Of(hosts)}.";
         if (file.Release.Worker is null)
             yield return $"{file.Name} has no worker for WorkerHost. Add Release.Worker, and deploy a new version.";
-        if (
-            Names(observed.Nodes.Where(node => node.Snapshot.Error is null && node.Deployment?.RunsWorker is null)) is
-            { } outdated
-        )
-            yield return $"The daemons of {outdated} are too old for WorkerHost. Upgrade them with Install-VmNode.";
         if (MovesWorker && hosts.Except(observed.Nodes.Select(node => node.Name)).Any())
             yield return $"The worker must stop on the other hosts before it starts on {host}. Deploy to all of them.";
     }
-
-    // 0.3.0 kept no deployment record.
-    private IEnumerable<string> UnrecordedHosts() =>
-        from member in observed.Latest?.Members ?? []
-        where file.Hosts.Count > 0 && !file.Hosts.Contains(member.Name)
-        where observed.Nodes.All(node => node.Record is null && node.Snapshot.Address != member.Address)
-        select member.Name;
 
     private bool HasOnlyOlderData(NodeState node) =>
         node.Snapshot.Find(file.Release.Version)?.StatePath is null

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
-using VersionManager.Contracts.Health;
 using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Ssh;
@@ -104,21 +103,11 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
     private async Task<NodeState> ReadAsync(VmNode node, NodeSnapshot snapshot, CancellationToken cancellation)
     {
         NodeClient client = node.Client;
-        IReadOnlyList<SettingInfo> settings = node.Capabilities.Contains(Capability.Settings)
-            ? await client.GetSettingsAsync(cancellation).ConfigureAwait(false)
-            : [];
-        DeploymentInfo? deployment = node.Capabilities.Contains(Capability.Deployments)
-            ? await client.GetDeploymentAsync(_application, file.Nonce, cancellation).ConfigureAwait(false)
-            : null;
-        IReadOnlyList<GatewaySettingsInfo> gateways = node.Capabilities.Contains(Capability.GatewaySettings)
-            ? await client.GetGatewaySettingsAsync(cancellation).ConfigureAwait(false)
-            : [];
-        IReadOnlyList<FolderInfo> folders = node.Capabilities.Contains(Capability.HostFolders)
-            ? await client.GetFoldersAsync(_application, cancellation).ConfigureAwait(false)
-            : [];
-        IReadOnlyList<AppHealthInfo> health = node.Capabilities.Contains(Capability.SharedState)
-            ? await client.GetAppHealthAsync(_application, false, cancellation).ConfigureAwait(false)
-            : [];
+        IReadOnlyList<SettingInfo> settings = await client.GetSettingsAsync(cancellation).ConfigureAwait(false);
+        DeploymentInfo deployment = await client.GetDeploymentAsync(_application, file.Nonce, cancellation).ConfigureAwait(false);
+        IReadOnlyList<GatewaySettingsInfo> gateways = await client.GetGatewaySettingsAsync(cancellation).ConfigureAwait(false);
+        IReadOnlyList<FolderInfo> folders = await client.GetFoldersAsync(_application, cancellation).ConfigureAwait(false);
+        var health = await client.GetAppHealthAsync(_application, false, cancellation).ConfigureAwait(false);
         return new NodeState(snapshot)
         {
             Host = new DeployedHost(
@@ -131,8 +120,7 @@ internal sealed class DeploymentReader(DesiredState file, IReadOnlyList<NodeRefe
             Deployment = deployment,
             Settings = [.. settings.Where(setting => setting.Application == _application)],
             Gateway = GatewayChanges.Of(gateways.FirstOrDefault(gateway => gateway.Application == _application)),
-            Folders = [.. folders.Where(folder => folder.Application == _application)],
-            CreatesFolders = node.Capabilities.Contains(Capability.SharedState),
+            Folders = folders,
             Health = health,
         }.SeenBy(file);
     }

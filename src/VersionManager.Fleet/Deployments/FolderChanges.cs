@@ -41,8 +41,6 @@ internal sealed class FolderChanges(DesiredState file)
             else if (!file.Release.CanMount(path))
                 yield return $"The release has no folder {path} to mount over. Add it to Release.State, and use -Version.";
         }
-        if (plan.NodesOf(GrantFolders).Where(node => !node.CreatesFolders).ToArray() is [_, ..] outdated)
-            yield return $"The daemons of {NodeNames.Of(outdated)} are too old for Folders. Upgrade them with Install-VmNode.";
         NodeState[] upgrading =
         [
             .. plan.NodesOf(RollOut).Concat(plan.NodesOf(Start)).Where(node => node.Snapshot.Active < file.Release.Version),

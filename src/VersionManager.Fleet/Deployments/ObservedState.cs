@@ -90,9 +90,6 @@ internal sealed record NodeState(NodeSnapshot Snapshot)
     /// <summary>The application's state folders and grants.</summary>
     public IReadOnlyList<FolderInfo> Folders { get; init; } = [];
 
-    /// <summary>Whether its daemon creates the folders of a deployment file.</summary>
-    public bool CreatesFolders { get; init; }
-
     /// <summary>The health of its running versions, which names their unsaved files.</summary>
     public IReadOnlyList<AppHealthInfo> Health { get; init; } = [];
 
@@ -103,10 +100,9 @@ internal sealed record NodeState(NodeSnapshot Snapshot)
 
     /// <summary>A host without a daemon, as it will be after the installation. Its position stands in for its address.</summary>
     public static NodeState Bare(NodeSnapshot snapshot, int position) =>
-        new(snapshot with { Address = $"0.0.{position / 256}.{position % 256}", Error = null, SupportsPruning = true })
+        new(snapshot with { Address = $"0.0.{position / 256}.{position % 256}", Error = null })
         {
             IsBare = true,
-            CreatesFolders = true,
             Deployment = new(null, HasCheckpoint: false, new Dictionary<string, string>()) { Replaced = [], RunsWorker = true },
         };
 

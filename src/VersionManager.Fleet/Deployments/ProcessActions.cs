@@ -55,7 +55,6 @@ internal sealed class ProcessActions(FleetDeployment deployment, IReadOnlyList<G
     /// <summary>Returns false if the version already has the stored values of the file's settings.</summary>
     public async Task<bool> RestartAsync(VmNode node, NodeChanges changes, bool withGates)
     {
-        await node.Client.RequireAsync(Capability.Handovers, "restarts", work.Cancellation).ConfigureAwait(false);
         AppVersionInfo? running = await node
             .Client.FindVersionAsync(_key.Application, _key.Version, work.Cancellation)
             .ConfigureAwait(false);

@@ -7,12 +7,10 @@ namespace VersionManager.Fleet.Deployments;
 /// <summary>Makes a site's versions share their state and migrate once, unless the file or the nodes rule that out.</summary>
 internal static class ReleaseDefaults
 {
-    /// <summary>What a node has, and what its daemon can do.</summary>
+    /// <summary>What a node has.</summary>
     /// <param name="Deployed">Its release of the requested version, which a new one must equal; null for none.</param>
     /// <param name="OwnsState">Whether its active version has state folders of its own.</param>
-    /// <param name="MigratesOnce">Whether its daemon supports that.</param>
-    /// <param name="SharesState">Whether its daemon supports that.</param>
-    private sealed record NodeFacts(ReleaseManifest? Deployed, bool OwnsState, bool MigratesOnce, bool SharesState);
+    private sealed record NodeFacts(ReleaseManifest? Deployed, bool OwnsState);
 
     /// <param name="request">The file's release.</param>
     /// <param name="keepsVersions">Whether the rollout keeps older versions, which it cannot with separate state.</param>
@@ -38,12 +36,7 @@ internal static class ReleaseDefaults
             request = KeepDefaults(request, same);
         if (!chooses)
             return request;
-        // With an older daemon, FolderChanges refuses the version that would lack the files.
-        if (
-            choosesState
-            && !deployed.Any(release => release.State.Count > 0)
-            && survey.Responses.All(each => each.Value.SharesState)
-        )
+        if (choosesState && !deployed.Any(release => release.State.Count > 0))
             request = request with
             {
                 SharedState =
@@ -58,14 +51,7 @@ internal static class ReleaseDefaults
             };
         if (!choosesMigration || deployed.Any(release => !release.MigratesOnce()))
             return request;
-        NodeReference[] outdated = [.. survey.Responses.Where(each => !each.Value.MigratesOnce).Select(each => each.Node)];
-        if (outdated is [])
-            return request with { PrefersMigrationOnce = true };
-        work.Output.WriteWarning(
-            $"The daemons of {NodeNames.Of(outdated)} are too old to migrate once, so every node runs the "
-                + "migrate hook, possibly at the same time. Upgrade them with Install-VmNode."
-        );
-        return request;
+        return request with { PrefersMigrationOnce = true };
     }
 
     /// <summary>Keeps the defaults with which a deployed version was made, so that making it again changes nothing.</summary>
@@ -104,9 +90,8 @@ internal static class ReleaseDefaults
             byte[] manifest = await node
                 .Client.GetManifestAsync(request.Application, request.Version, cancellation)
                 .ConfigureAwait(false);
-            return new(ReleaseManifestReader.Read(manifest), ownsState, MigratesOnce: true, SharesState: true);
+            return new(ReleaseManifestReader.Read(manifest), ownsState);
         }
-        NodeCapabilities capabilities = await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
-        return new(null, ownsState, capabilities.Has(Capability.MigrationOnce), capabilities.Has(Capability.SharedState));
+        return new(null, ownsState);
     }
 }

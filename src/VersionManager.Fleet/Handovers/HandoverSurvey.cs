@@ -117,7 +117,6 @@ internal sealed class HandoverSurvey(VmNode node, HandoverRequest request, Cance
     /// <summary>Plans the export of the active version, with its recipe unless the operator names the service.</summary>
     public async Task<PlannedHandover> ExportAsync(string application)
     {
-        await node.Client.RequireAsync(Capability.Handovers, "exports", cancellation).ConfigureAwait(false);
         if (
             request.Plan is not { Unit: null, Start: null }
             || await node.Client.FindTrafficAsync(application, cancellation).ConfigureAwait(false) is not { Active: { } active }

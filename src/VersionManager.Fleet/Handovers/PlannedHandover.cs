@@ -26,11 +26,7 @@ internal sealed record PlannedHandover(VmNode Node, string Application, Handover
 
     public HostPlan Plan => Request.Plan!;
 
-    // A recipe asks for that, and daemons since 0.6.0 do it.
-    private bool HoldsSockets =>
-        Plan.Variables?.ContainsKey("EXPORT_SOCKET_HOLD") == true
-        && Version.TryParse(Node.DaemonVersion, out Version? daemon)
-        && daemon >= new Version(0, 6);
+    private bool HoldsSockets => Plan.Variables?.ContainsKey("EXPORT_SOCKET_HOLD") == true;
 
     public string Name => $"{Application} {Request.Version}";
 

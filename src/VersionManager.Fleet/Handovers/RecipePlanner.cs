@@ -14,8 +14,7 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
         NodeInfo info = await node.RefreshAsync(cancellation).ConfigureAwait(false);
         RecipeFile file = ReadProgram(node, NodeArchitecture.Find(info.Architecture ?? "") ?? NodeArchitecture.Amd64);
         var program = new HostProgram($"{node.Connection.Layout.StateFolder}/recipes", file.Sha256);
-        string script =
-            program.Find + PassConsent(request) + await NameGuestAsync(request).ConfigureAwait(false) + request.Script;
+        string script = program.Find + PassConsent(request) + request.Script;
         try
         {
             return await AskAsync(script).ConfigureAwait(false);
@@ -62,14 +61,4 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
         request is { Kind: HandoverKind.Export, Accept: [_, ..] names }
             ? $"export VM_ACCEPT={ShellText.Quote(string.Join(',', names))}\n"
             : "";
-
-    // The daemons of 0.4.0 and earlier do not set this variable.
-    private async Task<string> NameGuestAsync(HandoverRequest request)
-    {
-        if (request.Kind != HandoverKind.Export)
-            return "";
-        IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
-        GuestInfo? own = guests.FirstOrDefault(guest => guest.Application == application && guest.Version == request.Version);
-        return $"export VM_GUEST_PID=${{VM_GUEST_PID:-{own?.Pid ?? 0}}}\n";
-    }
 }

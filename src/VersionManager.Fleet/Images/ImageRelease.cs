@@ -124,7 +124,7 @@ internal sealed class ImageRelease
             };
     }
 
-    // Older daemons accept a release without the field.
+    // The same image must keep giving the same release, which has never named the default.
     private static string? UnlessDefault(string? signal) =>
         string.IsNullOrEmpty(signal) || LinuxSignal.Parse(signal) == LinuxSignal.Terminate ? null : signal;
 

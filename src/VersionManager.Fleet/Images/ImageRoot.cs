@@ -106,7 +106,7 @@ internal sealed class ImageRoot
         GuestAccount account =
             GuestAccount.Find(user, passwd, groups)
             ?? throw _image.Archive.Fault($"has no user '{user}'. Name one of its /etc/passwd, or a number, with -User.");
-        // A plain name also works with older daemons, provided that the image has both files.
+        // The same image must keep giving the same release, which has a plain name if the image has both files.
         if (
             account.Name is { } name
             && ReleaseRules.IsPlainUser(name)

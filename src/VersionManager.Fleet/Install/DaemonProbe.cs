@@ -37,7 +37,7 @@ internal sealed class DaemonProbe(VmNode node, DaemonService service)
     {
         try
         {
-            await node.Client.CheckAsync(cancellation).ConfigureAwait(false);
+            await node.InstallClient.CheckAsync(cancellation).ConfigureAwait(false);
             return true;
         }
         catch (NodeException error)

@@ -107,7 +107,7 @@ internal sealed class DaemonReplacement(VmNode node, RemoteScript script, Daemon
                 """
             )
             .ConfigureAwait(false);
-        await node.Client.CheckAsync(CancellationToken.None).ConfigureAwait(false);
+        await node.InstallClient.CheckAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <returns>The outcome, for the error message.</returns>

@@ -107,8 +107,10 @@ internal sealed class FleetKeys
     /// <summary>Gives a running daemon its certificate, without a restart.</summary>
     public async Task JoinAsync(VmNode node, CancellationToken cancellation)
     {
-        string request = await node.Client.RequestCertificateAsync(cancellation).ConfigureAwait(false);
-        await node.Client.JoinFleetAsync(Sign(request, IPAddress.Parse(node.IPAddress!)), cancellation).ConfigureAwait(false);
+        string request = await node.InstallClient.RequestCertificateAsync(cancellation).ConfigureAwait(false);
+        await node
+            .InstallClient.JoinFleetAsync(Sign(request, IPAddress.Parse(node.IPAddress!)), cancellation)
+            .ConfigureAwait(false);
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
     }
 

@@ -1,5 +1,4 @@
 using VersionManager.Contracts;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.Install;
@@ -8,6 +7,9 @@ namespace VersionManager.Fleet.Install;
 /// already, it changes only what differs.</summary>
 internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDependencies, RestartTurns turns)
 {
+    // Every daemon since has signatures and a fleet key. An earlier one joins its fleet only after it was replaced.
+    private static readonly Version FirstWithTrust = new(0, 2, 0);
+
     /// <summary>Gets what the operator should know about an installation that goes on.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
@@ -214,9 +216,9 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
         if (setup.Settings?.Coordinator is { } coordinator)
             await coordinator.RemoveUnusedFilesAsync(script, node.Connection.Layout, cancellation).ConfigureAwait(false);
-        // An old daemon ignores the file, and would go on running unsigned releases.
+        // An old daemon may ignore the file, and would go on running unsigned releases.
         if (setup.Signers is not null)
-            await node.Client.RequireAsync(Capability.Signatures, "-AllowedSigner", cancellation).ConfigureAwait(false);
+            await node.Client.RequireAsync(FirstWithTrust, cancellation).ConfigureAwait(false);
         bool hasJoined = await JoinAsync(report, cancellation).ConfigureAwait(false);
         return hasJoined && action == InstallAction.Unchanged ? InstallAction.Configured : action;
     }
@@ -227,7 +229,7 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
             return false;
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
         return node.FleetKeys.Count == 0
-            && node.Capabilities.Contains(Capability.FleetKey)
+            && node.HasDaemon(FirstWithTrust)
             && await JoinAsync(report, cancellation).ConfigureAwait(false);
     }
 

@@ -9,8 +9,7 @@ namespace VersionManager.Fleet.Install;
 /// <summary>What an installation changes in nodes' configurations. Fields that are null stay as they are.</summary>
 /// <param name="Address">The field <c>address</c>: which of their addresses hosts shall have as nodes.</param>
 /// <param name="Ipv6">The field <c>ipv6</c>: whether guests have the host's IPv6 address.</param>
-/// <param name="MetricsListen">The field <c>metricsListen</c>; <c>off</c> removes it, so that older daemons can read the
-/// file.</param>
+/// <param name="MetricsListen">The field <c>metricsListen</c>; <c>off</c> removes it.</param>
 internal sealed record NodeSettings(string? Address = null, bool? Ipv6 = null, string? MetricsListen = null)
 {
     private static readonly JsonSerializerOptions s_readable = new() { WriteIndented = true };
@@ -18,7 +17,7 @@ internal sealed record NodeSettings(string? Address = null, bool? Ipv6 = null, s
     /// <summary>The field <c>requireSignedRecords</c>.</summary>
     public bool? RequireSignedRecords { get; init; }
 
-    /// <summary>The field <c>advertisedAddress</c>; <c>off</c> removes it, so that older daemons can read the file.</summary>
+    /// <summary>The field <c>advertisedAddress</c>; <c>off</c> removes it.</summary>
     public string? AdvertisedAddress { get; init; }
 
     /// <summary>The section <c>coordinator</c>.</summary>
@@ -60,7 +59,6 @@ internal sealed record NodeSettings(string? Address = null, bool? Ipv6 = null, s
             configuration.Remove("advertisedAddress");
         if (Ipv6 is { } ipv6)
             configuration["ipv6"] = ipv6;
-        // An older daemon rejects the field, even if it is false.
         if (RequireSignedRecords == false)
             configuration.Remove("requireSignedRecords");
         else if (RequireSignedRecords == true)

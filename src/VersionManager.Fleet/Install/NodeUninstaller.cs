@@ -10,6 +10,7 @@ internal sealed class NodeUninstaller(VmNode node)
 {
     private const string HasState = "has-state";
 
+    private static readonly Version FirstWithHandovers = new(0, 3, 0);
     private static readonly TimeSpan GuestDeadline = TimeSpan.FromSeconds(30);
 
     /// <summary>Gets what the operator should know about a removal that succeeded.</summary>
@@ -110,8 +111,8 @@ internal sealed class NodeUninstaller(VmNode node)
         try
         {
             if (
-                node.Capabilities.Contains(Capability.Handovers)
-                && (await node.Client.GetHandoversAsync(cancellation).ConfigureAwait(false)).FirstOrDefault(handover =>
+                node.HasDaemon(FirstWithHandovers)
+                && (await node.InstallClient.GetHandoversAsync(cancellation).ConfigureAwait(false)).FirstOrDefault(handover =>
                     handover.State is HandoverStatus.Running or HandoverStatus.Reverting
                 )
                     is { } open
@@ -120,12 +121,12 @@ internal sealed class NodeUninstaller(VmNode node)
                     node.Name,
                     $"{open.Application} is being imported, restarted or exported. Try again when that has finished."
                 );
-            foreach (AppVersionInfo version in await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false))
+            foreach (AppVersionInfo version in await node.InstallClient.GetVersionsAsync(cancellation).ConfigureAwait(false))
             {
                 if (version.IsDefault)
                     active[version.Application] = version.Version;
             }
-            IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
+            IReadOnlyList<GuestInfo> guests = await node.InstallClient.GetGuestsAsync(cancellation).ConfigureAwait(false);
             // The clean-up stops an application that serves as a shutdown does, so that the next daemon starts it again.
             HashSet<string> resumed = [.. guests.Where(guest => keepState && IsActive(guest)).Select(guest => guest.Application)];
             guests = [.. guests.Where(IsRemoved)];
@@ -135,7 +136,7 @@ internal sealed class NodeUninstaller(VmNode node)
             Stopwatch waited = Stopwatch.StartNew();
             while (
                 waited.Elapsed < GuestDeadline
-                && (await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false)).Any(IsRemoved)
+                && (await node.InstallClient.GetGuestsAsync(cancellation).ConfigureAwait(false)).Any(IsRemoved)
             )
                 await Task.Delay(100, cancellation).ConfigureAwait(false);
 
@@ -151,7 +152,7 @@ internal sealed class NodeUninstaller(VmNode node)
     {
         try
         {
-            await node.Client.RemoveGuestAsync(guest.Application, guest.Version, cancellation).ConfigureAwait(false);
+            await node.InstallClient.RemoveGuestAsync(guest.Application, guest.Version, cancellation).ConfigureAwait(false);
         }
         catch (ProblemException) { }
     }

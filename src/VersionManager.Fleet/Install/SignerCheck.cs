@@ -47,7 +47,7 @@ internal sealed class SignerCheck(VmNode node, AllowedSigners signers)
     {
         try
         {
-            return from known in await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false)
+            return from known in await node.InstallClient.GetVersionsAsync(cancellation).ConfigureAwait(false)
                 where
                     known
                         is { State: AppVersionState.Running }

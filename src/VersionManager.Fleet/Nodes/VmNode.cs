@@ -13,7 +13,9 @@ public sealed class VmNode
     {
         Connection = connection;
         Options = options;
-        Client = new NodeClient(connection);
+        var channel = new ControlChannel(connection);
+        Client = new NodeClient(connection, channel);
+        InstallClient = new NodeClient(connection, channel, acceptsAnyDaemon: true);
     }
 
     /// <summary>The name by which the node was connected.</summary>
@@ -56,7 +58,7 @@ public sealed class VmNode
     /// its daemon is not known.</summary>
     public string? DaemonBuild => _info?.DaemonBuild ?? DaemonVersion;
 
-    /// <summary>The daemon's features (<see cref="Capability"/>); empty while its daemon is not known.</summary>
+    /// <summary>The daemon's features up to 0.7.0; empty while its daemon is not known.</summary>
     public IReadOnlyList<string> Capabilities => ListOf(_info?.Capabilities);
 
     /// <summary>The id that the daemon gave the node when it first started; null while its daemon is not known.</summary>
@@ -108,12 +110,18 @@ public sealed class VmNode
 
     internal NodeClient Client { get; }
 
+    /// <summary>The client for replacing or removing a daemon, which may be of any release.</summary>
+    internal NodeClient InstallClient { get; }
+
     /// <inheritdoc/>
     public override string ToString() => Name;
 
     /// <summary>Whether SSH settings are of the same host, port and user.</summary>
     internal bool IsAt(SshHostSettings settings) =>
         (settings.HostName, settings.Port, settings.User) == (HostName, SshPort, UserName);
+
+    /// <summary>Whether the daemon had at least a version when it was last asked.</summary>
+    internal bool HasDaemon(Version needed) => _info.IsAtLeast(needed);
 
     /// <summary>Gets the daemon's description of the node.</summary>
     internal async Task<NodeInfo> RefreshAsync(CancellationToken cancellation) =>
@@ -122,7 +130,7 @@ public sealed class VmNode
     /// <summary>Ends the connection.</summary>
     internal void Close()
     {
-        Client.Dispose();
+        Client.Close();
         Connection.Dispose();
     }
 

@@ -1,4 +1,3 @@
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Signing;
@@ -43,38 +42,19 @@ internal sealed class Publication(ReleaseFolder folder, FleetWork work)
         );
     }
 
-    /// <summary>Checks the daemons. An unreachable node passes, and fails when the release is sent.</summary>
-    /// <returns>The nodes that must not get the release: all of them if any daemon is too old, or a cluster is split.</returns>
-    public async Task<IReadOnlyList<NodeReference>> CheckDaemonsAsync(IReadOnlyList<NodeReference> nodes)
+    /// <summary>Checks that the nodes are peers. An unreachable node passes, and fails when the release is sent.</summary>
+    /// <returns>The nodes that must not get the release: all of them if a cluster is split.</returns>
+    public async Task<IReadOnlyList<NodeReference>> CheckPeersAsync(IReadOnlyList<NodeReference> nodes)
     {
         try
         {
             await FleetSplit.CheckAsync(nodes, _release.Clustered, work).ConfigureAwait(false);
+            return [];
         }
         catch (NodeException error)
         {
             work.Fail(error, error.Node);
             return nodes;
-        }
-        if (_release.NeededCapability() is not var (capability, feature))
-            return [];
-        SurveyResult<NodeInfo> result = await work.AskAsync(nodes, RequireSupportAsync).ConfigureAwait(false);
-        NodeException[] tooOld =
-        [
-            .. result.Failures.Select(f => f.Error).OfType<NodeException>().Where(e => e.Kind == NodeErrorKind.CapabilityMissing),
-        ];
-        foreach (NodeException error in tooOld)
-        {
-            string message = $"{_release.Application} {_release.Version} was not published to any node. {error.Message}";
-            work.Fail(new NodeException(error.Kind, error.Node, message), error.Node);
-        }
-        return tooOld.Length > 0 ? nodes : [];
-
-        async Task<NodeInfo> RequireSupportAsync(VmNode node, CancellationToken timeout)
-        {
-            NodeInfo info = await node.RefreshAsync(timeout).ConfigureAwait(false);
-            new NodeCapabilities(node.Name, info).Require(capability, feature);
-            return info;
         }
     }
 
@@ -84,6 +64,8 @@ internal sealed class Publication(ReleaseFolder folder, FleetWork work)
     {
         if (!_release.NeedsCutover() || !_release.Clustered)
             return [];
+        // A node that is not connected yet has no known address. One that fails here is reported below.
+        await work.AskAsync(nodes, (node, timeout) => node.RefreshAsync(timeout)).ConfigureAwait(false);
         string[] members = [.. nodes.Select(node => node.KnownAddress).OfType<string>().Distinct()];
         return await work.TellAsync(nodes, (node, timeout) => node.Client.AddMembersAsync(_release.Application, members, timeout))
             .ConfigureAwait(false);
@@ -93,7 +75,7 @@ internal sealed class Publication(ReleaseFolder folder, FleetWork work)
     public async Task<PublishedRelease> SendAsync(VmNode node, string item, bool start, TombstoneSignature? republication = null)
     {
         var progress = new TransferProgress(work.Output, item, $"Sending {_release.Application} {_release.Version}");
-        var publisher = new ReleasePublisher(folder, work.Output.WriteWarning) { Republication = republication };
+        var publisher = new ReleasePublisher(folder) { Republication = republication };
         PublishedRelease sent = await publisher
             .PublishAsync(node, start, progress.Report, work.Cancellation)
             .ConfigureAwait(false);

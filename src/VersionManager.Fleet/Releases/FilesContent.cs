@@ -27,13 +27,10 @@ internal sealed class FilesContent : HttpContent
         Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
     }
 
-    /// <summary>Whether each file follows its SHA-256; false for a request whose path names its only file.</summary>
-    public bool HasDigests { get; init; } = true;
-
     /// <inheritdoc/>
     protected override bool TryComputeLength(out long length)
     {
-        length = _files.Sum(file => (HasDigests ? SHA256.HashSizeInBytes : 0) + file.Length);
+        length = _files.Sum(file => SHA256.HashSizeInBytes + file.Length);
         return true;
     }
 
@@ -50,13 +47,10 @@ internal sealed class FilesContent : HttpContent
     {
         foreach (ReleaseFileSource file in _files)
         {
-            if (HasDigests)
-            {
-                if (Piece - _filled < SHA256.HashSizeInBytes)
-                    await SendAsync(stream, cancellationToken).ConfigureAwait(false);
-                Convert.FromHexString(file.Sha256).CopyTo(_piece, _filled);
-                _filled += SHA256.HashSizeInBytes;
-            }
+            if (Piece - _filled < SHA256.HashSizeInBytes)
+                await SendAsync(stream, cancellationToken).ConfigureAwait(false);
+            Convert.FromHexString(file.Sha256).CopyTo(_piece, _filled);
+            _filled += SHA256.HashSizeInBytes;
             using SafeFileHandle content = File.OpenHandle(file.Path);
             for (long at = 0; at < file.Length; )
             {

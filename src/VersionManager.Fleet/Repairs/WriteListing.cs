@@ -9,7 +9,6 @@ internal sealed class WriteListing(ReleaseKey key, long after, int? first, bool 
 {
     public async Task RunAsync(VmNode node, IWorkOutput output, CancellationToken cancellation)
     {
-        await node.Client.RequireAsync(Capability.WriteJournal, "the write journal", cancellation).ConfigureAwait(false);
         int left = gapsOnly ? 1 : first ?? int.MaxValue;
         // The first page waits for a version's last writes. The gaps come next, since a pipeline may stop at any write.
         WritePage page = await node.Client.GetWritesAsync(key, after, left, cancellation).ConfigureAwait(false);

@@ -15,7 +15,7 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
 
     /// <summary>Starts them, and plans the rest of the rollback once all are healthy.</summary>
     /// <remarks>It stops them again before it throws, because -ErrorAction Stop ends the command at the first error.</remarks>
-    public async Task<RollbackPlan?> RunAsync(IReadOnlyList<NodeReference> nodes, bool obsolete, bool allowMixed)
+    public async Task<RollbackPlan?> RunAsync(IReadOnlyList<NodeReference> nodes, bool allowMixed)
     {
         try
         {
@@ -31,7 +31,6 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
                         plan.Application,
                         taking,
                         [plan.From],
-                        obsolete,
                         allowMixed
                     )
                 )

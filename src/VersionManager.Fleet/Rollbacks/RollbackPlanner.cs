@@ -23,7 +23,6 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         string application,
         IReadOnlyList<NodeReference> nodes,
         Version?[] versions,
-        bool obsolete,
         bool allowMixed
     )
     {
@@ -61,8 +60,6 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         if (plan.Restarts.FirstOrDefault(step => step.Start != TargetStart.Fetch) is { } restart)
             await RequireMembersAsync(survey, restart.Node).ConfigureAwait(false);
         NodeTraffic[] affected = [.. survey.Nodes.Where(node => !plan.Absent.Contains(node.Node))];
-        if (!obsolete && !CanWithdraw(affected))
-            return null;
         if (!await new SigningCheck(options.Signer, work).AllowsAsync(application, affected).ConfigureAwait(false))
             return null;
         if (!HasLock && !await KeepsFilesAsync(plan).ConfigureAwait(false))
@@ -128,7 +125,7 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
     private async Task<Dictionary<NodeReference, RolloutStatus>> ReadRolloutsAsync(TrafficSurvey survey)
     {
         SurveyResult<RolloutStatus> result = await work.AskAsync(
-                survey.Nodes.Where(node => node.Capabilities.Has(Capability.Rollouts)).Select(node => node.Node),
+                survey.Nodes.Select(node => node.Node),
                 (node, timeout) => node.Client.GetRolloutAsync(survey.Application, null, 0, timeout)
             )
             .ConfigureAwait(false);
@@ -201,23 +198,4 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
 
     private Task<TrafficSurvey> SurveyAsync(string application, IReadOnlyList<NodeReference> nodes) =>
         TrafficSurvey.AskAsync(work, nodes, application, options.Exclude);
-
-    // Checked before any node changes: a daemon that cannot withdraw would keep the version after the others have left it.
-    private bool CanWithdraw(IEnumerable<NodeTraffic> nodes)
-    {
-        bool supported = true;
-        foreach (NodeTraffic node in nodes)
-        {
-            try
-            {
-                node.Capabilities.RequireWithdraw();
-            }
-            catch (NodeException missing)
-            {
-                supported = false;
-                work.Fail(new NodeException(missing.Kind, node.Name, $"Nothing was changed: {missing.Message}"), node.Name);
-            }
-        }
-        return supported;
-    }
 }

@@ -72,8 +72,10 @@ internal sealed class RolloutLoop(
 
         var context = new StepContext(record, session, actions, reporter);
         if (record.IsSuspected)
-            return await new SuspicionStep(context).ReturnClientsAsync(cancellation).ConfigureAwait(false)
-                ?? await WaitForOperatorAsync(context, cancellation).ConfigureAwait(false);
+        {
+            await new SuspicionStep(context).ReturnClientsAsync(cancellation).ConfigureAwait(false);
+            return await WaitForOperatorAsync(context, cancellation).ConfigureAwait(false);
+        }
         if (context.Plan.Suspected is not null)
             return await new SuspicionStep(context).RestoreClientsAsync(cancellation).ConfigureAwait(false);
         if (record.IsHeld())

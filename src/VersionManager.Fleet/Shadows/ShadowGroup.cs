@@ -41,9 +41,6 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
     /// <summary>Gets a node's name, its status, and its progress from 0 to 1 if that is known.</summary>
     public Action<string, string, double?> Progress { get; init; } = (_, _, _) => { };
 
-    /// <summary>Gets warnings.</summary>
-    public Action<string> Warn { get; init; } = _ => { };
-
     private string Application => key.Application;
 
     private IEnumerable<ShadowMember> Working => members.Where(member => member.Failure is null);
@@ -68,14 +65,13 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
             Release = release,
             Throttle = work.Throttle,
             Progress = work.Output.Progress,
-            Warn = work.Output.WriteWarning,
         };
     }
 
     /// <summary>Sends the release and starts the shadows. Returns when each member is ready or has failed.</summary>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
-        ReleasePublisher? publisher = Release is null ? null : new(Release, Warn);
+        ReleasePublisher? publisher = Release is null ? null : new(Release);
         await ForEachAsync((member, token) => SendAsync(member, publisher, token), cancellation).ConfigureAwait(false);
         if (FailTogether())
             return;
@@ -133,15 +129,8 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
 
     private async Task SendAsync(ShadowMember member, ReleasePublisher? publisher, CancellationToken cancellation)
     {
-        if (Release is not null && ShadowRecipe.IsOutdated(Release))
-            throw NodeErrorKind.ShadowFailed.At(
-                member.Name,
-                "the release's recipe does not support shadows, and would disturb the active version. "
-                    + "Make the release again with New-AppRelease -Recipe -Force."
-            );
         VmNode node = await member.ConnectAsync(cancellation).ConfigureAwait(false);
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
-        await node.Client.RequireAsync(Capability.Shadows, "shadow versions", cancellation).ConfigureAwait(false);
         if (publisher is null)
             return;
         member.Sent = await publisher

@@ -102,12 +102,26 @@ internal sealed class RecordSigner(string? keyFile)
         return request with { Signature = SignGeneration(key, generation, cancellation) };
     }
 
+    /// <exception cref="ProblemException">The node requires signed records, and there is no key.</exception>
+    public void RequireKeyFor(string node, NodeInfo info)
+    {
+        if (!HasKey && info.RequiresSignedRecords)
+            throw new ProblemException(
+                node,
+                new Problem(
+                    ProblemCode.RecordUnsigned,
+                    "The node requires signed records, so nothing was changed.",
+                    "Give an operator's key with -SigningKey.",
+                    (int)System.Net.HttpStatusCode.Forbidden
+                )
+            );
+    }
+
     /// <summary>The signature for publishing a version on a node; null if it was never withdrawn there.</summary>
     public async Task<TombstoneSignature?> SignPublicationAsync(VmNode node, ReleaseKey key, CancellationToken cancellation)
     {
         if (!HasKey)
             return null;
-        (await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false)).CheckSigning(hasKey: true);
         int generation = await node.Client.GetGenerationAsync(key, cancellation).ConfigureAwait(false);
         return generation > 0 ? SignGeneration(key, TombstoneSignature.Publication(generation), cancellation) : null;
     }

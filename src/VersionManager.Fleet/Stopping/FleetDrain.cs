@@ -32,7 +32,6 @@ internal sealed class FleetDrain(string application, Version version, TimeSpan t
 
     private async Task DrainAsync(VmNode node)
     {
-        await node.Client.RequireAsync(Capability.ClientFence, "disconnecting clients", work.Cancellation).ConfigureAwait(false);
         while (_elapsed.Elapsed < timeout && await CountAsync(node).ConfigureAwait(false) is > 0 and var open)
         {
             work.Output.Progress(node.Name, $"Open client connections: {open}");

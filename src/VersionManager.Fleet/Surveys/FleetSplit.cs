@@ -1,4 +1,3 @@
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
 
 namespace VersionManager.Fleet;
@@ -16,7 +15,7 @@ internal static class FleetSplit
         VmNode[] known = [.. nodes.Where(node => node.Id is not null).DistinctBy(node => node.Id)];
         VmNode[] keyed = [.. known.Where(node => node.FleetKeys.Count > 0)],
             keyless = [.. known.Except(keyed)];
-        bool isRequired = keyed is not [] || keyless.Any(node => node.Capabilities.Contains(Capability.FleetKeyRequired));
+        bool isRequired = keyed is not [] || keyless.Any(node => node.HasDaemon(DaemonVersions.SafeDefaults));
         if (known.Length > 1 && keyless is not [] && isRequired)
             return $"There is no fleet key on {NamesOf(keyless)}, and nodes without one are not peers. Run Install-VmNode there.";
         IGrouping<string, VmNode>[] fleets = [.. keyed.GroupBy(node => node.FleetKeys[0])];

@@ -5,13 +5,13 @@ namespace VersionManager.Fleet;
 /// <summary>A node's view of an application.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="Address">The address by which other members know it.</param>
-/// <param name="Capabilities">What its daemon supports.</param>
+/// <param name="Info">Its daemon's description of it.</param>
 /// <param name="Versions">Its versions of the application.</param>
-/// <param name="Traffic">Null if the node lacks the application, or its daemon does not support cutovers.</param>
+/// <param name="Traffic">Null if the node lacks the application.</param>
 internal sealed record NodeTraffic(
     NodeReference Node,
     string Address,
-    NodeCapabilities Capabilities,
+    NodeInfo Info,
     IReadOnlyList<AppVersionInfo> Versions,
     TrafficInfo? Traffic
 )
@@ -23,12 +23,9 @@ internal sealed record NodeTraffic(
     public static async Task<NodeTraffic> ReadAsync(VmNode node, string application, CancellationToken cancellation)
     {
         NodeInfo info = await node.RefreshAsync(cancellation).ConfigureAwait(false);
-        var capabilities = new NodeCapabilities(node.Name, info);
         IReadOnlyList<AppVersionInfo> versions = await ReadVersionsAsync(node, application, cancellation).ConfigureAwait(false);
-        TrafficInfo? traffic = capabilities.Has(Capability.Cutover)
-            ? await node.Client.FindTrafficAsync(application, cancellation).ConfigureAwait(false)
-            : null;
-        return new NodeTraffic(new NodeReference(node), info.Address, capabilities, versions, traffic);
+        TrafficInfo? traffic = await node.Client.FindTrafficAsync(application, cancellation).ConfigureAwait(false);
+        return new NodeTraffic(new NodeReference(node), info.Address, info, versions, traffic);
     }
 
     /// <summary>Queries only a node's versions, and remembers them for tab completion.</summary>

@@ -24,7 +24,7 @@ internal sealed class SigningCheck(RecordSigner signer, FleetWork work)
 
     private async Task CheckAsync(string application, NodeTraffic node)
     {
-        node.Capabilities.CheckSigning(signer.HasKey);
+        signer.RequireKeyFor(node.Name, node.Info);
         if (!signer.HasKey)
             return;
         VmNode target = await node.Node.ConnectAsync(work.Cancellation).ConfigureAwait(false);

@@ -37,7 +37,7 @@ internal sealed record TrafficSurvey(string Application, IReadOnlyList<NodeTraff
         [.. nodes.SelectMany(node => node.Versions).Select(known => known.Version).Distinct().OrderDescending()];
 
     /// <summary>Queries nodes, except those that <paramref name="exclude"/> gives by name or address.</summary>
-    /// <exception cref="NodeException">All nodes are excluded.</exception>
+    /// <exception cref="NodeException">All nodes are excluded, or a daemon is too old.</exception>
     public static async Task<TrafficSurvey> AskAsync(
         FleetWork work,
         IReadOnlyList<NodeReference> nodes,
@@ -51,6 +51,12 @@ internal sealed record TrafficSurvey(string Application, IReadOnlyList<NodeTraff
                 (node, cancellation) => NodeTraffic.ReadAsync(node, application, cancellation)
             )
             .ConfigureAwait(false);
+        // Unlike an unreachable node, it would go on serving a version that the others have left.
+        if (
+            result.Failures.FirstOrDefault(each => each.Error is NodeException { Kind: NodeErrorKind.CapabilityMissing }) is
+            { } old
+        )
+            throw old.Error;
         NodeTraffic[] views = [.. result.Responses.Select(r => r.Value).Where(node => !skipped.Contains(node.Address))];
         IEnumerable<string?> given = nodes.SelectMany(node => new[] { node.Name, node.KnownAddress });
         string[] unmatched = [.. skipped.Except(given, skipped.Comparer).OfType<string>()];

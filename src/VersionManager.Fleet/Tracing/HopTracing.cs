@@ -1,4 +1,3 @@
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Tracing;
 
 namespace VersionManager.Fleet.Tracing;
@@ -12,7 +11,7 @@ internal sealed class HopTracing(string application, string marker, ProbeRequest
     /// can be traced.</summary>
     public async Task<Result?> RunAsync(IReadOnlyList<NodeReference> nodes, Version? version, Version? baseline, FleetWork work)
     {
-        SurveyResult<VmNode> survey = await work.AskAsync(nodes, RequireTracesAsync).ConfigureAwait(false);
+        SurveyResult<VmNode> survey = await work.AskAsync(nodes, RequireDaemonAsync).ConfigureAwait(false);
         work.Fail(survey.Failures);
         if (survey.Failures.Count > 0)
             return null;
@@ -46,9 +45,9 @@ internal sealed class HopTracing(string application, string marker, ProbeRequest
         }
     }
 
-    private static async Task<VmNode> RequireTracesAsync(VmNode node, CancellationToken cancellation)
+    private static async Task<VmNode> RequireDaemonAsync(VmNode node, CancellationToken cancellation)
     {
-        await node.Client.RequireAsync(Capability.Traces, "per-hop comparisons", cancellation).ConfigureAwait(false);
+        await node.Client.RequireAsync(DaemonVersions.Oldest, cancellation).ConfigureAwait(false);
         return node;
     }
 

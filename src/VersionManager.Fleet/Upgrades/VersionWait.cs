@@ -12,8 +12,7 @@ internal sealed class VersionWait(VmNode node, ReleaseKey key, Lazy<Task<int>> f
 {
     /// <summary>Whether the version is only a shadow here, so that no upgrade follows.</summary>
     public async Task<bool> IsShadowAsync(CancellationToken cancellation) =>
-        node.Capabilities.Contains(Capability.Shadows)
-        && await node.Client.FindVersionAsync(key.Application, key.Version, cancellation).ConfigureAwait(false)
+        await node.Client.FindVersionAsync(key.Application, key.Version, cancellation).ConfigureAwait(false)
             is not { State: AppVersionState.Running or AppVersionState.Upgrading }
         && (await node.Client.FindShadowAsync(key.Application, cancellation).ConfigureAwait(false))?.Version == key.Version;
 
@@ -36,8 +35,7 @@ internal sealed class VersionWait(VmNode node, ReleaseKey key, Lazy<Task<int>> f
 
     /// <summary>Whether a gate can still withdraw the version.</summary>
     public async Task<bool> IsInRolloutAsync(CancellationToken cancellation) =>
-        node.Capabilities.Contains(Capability.Rollouts)
-        && (await node.Client.GetRolloutsAsync(cancellation).ConfigureAwait(false)).Any(status =>
+        (await node.Client.GetRolloutsAsync(cancellation).ConfigureAwait(false)).Any(status =>
             status.Application == key.Application
             && status.Record?.Open() is RolloutRecord { IsOpen: true } record
             && record.Version == key.Version
@@ -45,8 +43,7 @@ internal sealed class VersionWait(VmNode node, ReleaseKey key, Lazy<Task<int>> f
 
     // Withdrawals have odd generations. A node keeps its old result until it has heard of the next publication.
     private async Task<bool> IsReturningAsync(CancellationToken cancellation) =>
-        node.Capabilities.Contains(Capability.SignedRecords)
-        && await fleetGeneration.Value.ConfigureAwait(false) is > 0 and var highest
+        await fleetGeneration.Value.ConfigureAwait(false) is > 0 and var highest
         && highest % 2 == 0
         && await node.Client.GetGenerationAsync(key, cancellation).ConfigureAwait(false) <= highest;
 }

@@ -42,12 +42,7 @@ internal static class ApiPage
                 select new[] { status, Code(code.Name()), Comment(code) }
             ),
             "## Capabilities",
-            Table(
-                ["capability", "the daemon"],
-                from member in Source.Types["Capability"].SelectMany(Member.Of)
-                where member.Declaration is FieldDeclarationSyntax
-                select new[] { Code(member.Default), Comment(member.Declaration) }
-            ),
+            "The list `capabilities` in `GET /v1/node` is frozen. To find a later feature, compare `daemonVersion`.",
             "## The guest API",
             Comment(Source.Types["GuestApi"].First()),
             RouteTable(s_guest),

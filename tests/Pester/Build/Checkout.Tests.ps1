@@ -37,7 +37,7 @@ Describe 'A built checkout' {
         @{ Script = 'build.sh'; Arguments = @('nonsense'); Expected = 'nonsense' }
         @{ Script = 'build.sh'; Arguments = 'bench', 'nonsense'; Expected = "(?s)no benchmark 'nonsense'.*pauses" }
         @{ Script = 'build.ps1'; Arguments = 'Test', '-Tag', 'nonsense'; Expected = 'nonsense' }
-        @{ Script = 'scripts/Start-CfsDemo.ps1'; Arguments = '-Nodes', '1'; Expected = '3 nodes' }
+        @{ Script = 'scripts/Start-Demo.ps1'; Arguments = '-Application', 'cfs', '-Nodes', '1'; Expected = '3 nodes' }
     ) {
         $command = @(if ($Script -like '*.ps1') { $pwsh, '-NoProfile', '-File' }) + (Join-Path $root $Script) + $Arguments
         $output = (& sh -c '"$@" 2>&1' sh env -u NO_COLOR TERM=xterm "PWSH=$pwsh" @command) -join "`n"

@@ -64,9 +64,8 @@ Describe 'Compare-AppVersion' -Tag Unit {
     It 'fails with <Id>' -ForEach @(
         @{ Id = 'ShadowNotFound'; Path = 'shadows'; Body = '[]'; Message = '*Publish-AppVersion -Shadow*' }
         @{ Id = 'ComparisonUnavailable'; Path = 'gateways'; Body = '[]'; Message = '*no HTTP gateway*' }
-        @{ Id = 'CapabilityMissing'; Path = 'node'; Body = $null; Message = '*Install-VmNode*' }
     ) {
-        Set-FakeAnswer $nodes "GET /v1/$Path" ($Body ?? (New-FakeNodeInfo))
+        Set-FakeAnswer $nodes "GET /v1/$Path" $Body
 
         { Compare-AppVersion @quick } | Should -Throw $Message -ErrorId "$Id,*"
     }
@@ -82,15 +81,8 @@ Describe 'Invoke-AppUpgrade -Compare' -Tag Unit {
 
     It 'changes nothing if it cannot compare' {
         { Invoke-AppUpgrade $folder -Node $nodes.name -Compare } |
-            Should -Throw '*HTTP gateway*does not support -Compare*' -ErrorId 'PreflightFailed,*'
+            Should -Throw '*HTTP gateway*' -ErrorId 'PreflightFailed,*'
         { Invoke-AppUpgrade $folder -Node $nodes.name -CompareSample 5 } | Should -Throw '*-CompareSample needs -Compare*'
         Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
-    }
-
-    It 'refuses a recipe from before shadows' {
-        $null = New-Item "$folder/recipe/.vm-recipe" -Force
-        $null = New-AppRelease $folder web 2.0 run -Force
-
-        { Invoke-AppUpgrade $folder -Node $nodes.name -Rehearse } | Should -Throw '*recipe does not support shadows*'
     }
 }

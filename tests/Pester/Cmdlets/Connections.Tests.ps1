@@ -29,7 +29,7 @@ Describe 'Connect-VmNode' -Tag Unit {
     It 'describes the node and its daemon' {
         $connected = Connect-VmNode $node.name -ConfigPath $node.configPath
 
-        $connected.Name, $connected.IPAddress, $connected.DaemonVersion | Should -Be $node.name, '192.0.2.7', '0.1.0'
+        $connected.Name, $connected.IPAddress, $connected.DaemonVersion | Should -Be $node.name, '192.0.2.7', '0.7.0'
         $connected.IsConnected | Should -BeTrue
         $connected.HostName, $connected.SshPort, $connected.UserName | Should -Be '127.0.0.1', $node.port, 'root'
         (Get-VmNode $node.name).IPAddress | Should -Be '192.0.2.7'

@@ -6,8 +6,10 @@ BeforeAll {
     $nodes = Start-FakeNode -Count 2
     $names = $nodes.name
 
-    # The last path segment of each request that changes something.
-    function Get-Change([object[]] $Node = $nodes) { Get-FakeRequest $Node -Changing | ForEach-Object { $_.line -replace '.*/' } }
+    # The last path segment of each request that changes something other than the rollout lock.
+    function Get-Change([object[]] $Node = $nodes) {
+        Get-FakeRequest $Node -Changing | ForEach-Object { $_.line -replace '.*/' } | Where-Object { $_ -notlike 'lock*' }
+    }
 }
 
 AfterAll { Stop-FakeNode $nodes }
@@ -16,6 +18,7 @@ Describe 'Publish-AppVersion of a cutover release' -Tag Unit {
     BeforeEach {
         Reset-FakeNode $nodes
         Set-FakeCutover $nodes
+        foreach ($n in 1, 2) { Set-FakeAnswer $nodes[$n - 1] 'GET /v1/node' (New-FakeNodeInfo "192.0.2.$n" -FleetKey a1) }
         Set-FakeAnswer $nodes 'POST /v1/releases' '{"application":"web","version":"2.0","missing":[]}'
         $null = New-AppRelease $TestDrive web 2.0 /bin/db -State /data -Strategy Cutover -MigrateHook /bin/cp -Clustered -Force
     }
@@ -32,12 +35,6 @@ Describe 'Publish-AppVersion of a cutover release' -Tag Unit {
         Set-FakeAnswer $nodes[1] 'POST /v1/traffic/web/members' (New-FakeProblem DiskFull 'Full.')
         Assert-OneError DiskFull Publish-AppVersion { $names | Publish-AppVersion $TestDrive }
         Get-Change $nodes[1] | Should -Be members
-    }
-
-    It 'changes no node if one daemon is too old' {
-        Reset-FakeNode $nodes[1]
-        Assert-OneError CapabilityMissing Publish-AppVersion { $names | Publish-AppVersion $TestDrive -Force } -Target $names[1]
-        Get-Change | Should -BeNullOrEmpty
     }
 }
 

@@ -107,7 +107,7 @@ Describe 'A deployment file' -Tag Unit {
 
         $result = Invoke-InSession { Connect-VmNode $args[0] | Invoke-AppUpgrade $args[0] 2.10 -WhatIf } -ArgumentList $folder
 
-        "$($result.Errors)$($result.Lines)" | Should -BeLike '*too old*What if: Roll out web 2.10 on df1, df2:*for 60 s*'
+        "$($result.Errors)$($result.Lines)" | Should -BeLike '*What if: Roll out web 2.10 on df1, df2:*for 60 s*'
     }
 
     It 'does not leave out a node that it cannot connect to' {
@@ -126,7 +126,7 @@ Describe 'A deployment file' -Tag Unit {
 
         $requests = Get-FakeRequest $nodes[1] -Changing
         $requests[0].line | Should -Be 'PUT /v1/rollouts/web/lock'
-        ($requests | Where-Object line -NotLike */lock*)[0, 1].body |
+        ($requests | Where-Object line -Like */settings/*)[0, 1].body |
             Should -Be '{"value":"1.50","isSecret":false}', '{"value":"hunter2","isSecret":true}'
     }
 

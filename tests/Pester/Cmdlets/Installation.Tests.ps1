@@ -85,7 +85,7 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
     It 'says that two hosts have one address' {
         $twin = Start-FakeNode
         $described = @{
-            id = 'beef'; hostName = 'twin'; address = '192.0.2.7'; uplink = 'eth0'; daemonVersion = '0.1.0'
+            id = 'beef'; hostName = 'twin'; address = '192.0.2.7'; uplink = 'eth0'; daemonVersion = '0.7.0'
             started = '2026-01-02T03:04:05Z'; residentBytes = 1; isolations = @(); requiresSignature = $false
         }
         Set-FakeAnswer $twin 'GET /v1/node' (ConvertTo-Json $described)
@@ -126,14 +126,13 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
         (Install-VmNode -Node $bare.name -DaemonPath $daemon).Action | Should -Be Unchanged
     }
 
-    It 'fails if the installed daemon would ignore the trusted publishers or the fleet key' {
+    It 'fails if the installed daemon would ignore the trusted publishers' {
         & ssh-keygen -q -t ed25519 -N '' -f "$TestDrive/ignored"
-        $key = New-VmFleetKey "$TestDrive/ignored.pem"
         Reset-FakeNode $node
         Set-FakeAnswer $node 'GET /v1/node' '{"id":"f00d","address":"192.0.2.7","daemonVersion":"0.1.0"}'
         try {
-            foreach ($with in @{ AllowedSigner = "$TestDrive/ignored.pub" }, @{ FleetKey = $key.Path }) {
-                Assert-OneError CapabilityMissing Install-VmNode { Install-VmNode $node.name -DaemonPath $daemon @with }
+            Assert-OneError CapabilityMissing Install-VmNode {
+                Install-VmNode $node.name -DaemonPath $daemon -AllowedSigner "$TestDrive/ignored.pub"
             }
         }
         finally { Reset-FakeNode $node }
@@ -197,7 +196,7 @@ Describe 'Test-VmNode' -Tag Unit {
         ($checks | Where-Object Check -EQ libssl).Detail | Should -Exist
         $checks[-3].Passed | Should -BeTrue
         $checks[-2].Detail | Should -BeLike '*runs any release*'
-        $checks[-1].Detail | Should -BeLike '*accepts any host as a peer*'
+        $checks[-1].Detail | Should -BeLike '*accepts no host as a peer*'
     }
 
     It 'fails for a daemon of another architecture, which Install-VmNode then refuses' {

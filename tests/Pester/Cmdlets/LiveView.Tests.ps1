@@ -5,7 +5,7 @@ BeforeAll {
     Import-TestedModule
     $nodes = Start-FakeNode -Name canary, old, lost
     Set-FakeHistory $nodes[0] -Text "[red]`e[2J[/"
-    Set-FakeAnswer $nodes[1] 'GET /v1/node' (New-FakeNodeInfo).Replace('"cutover",', '')
+    Set-FakeAnswer $nodes[1] 'GET /v1/node' (New-FakeNodeInfo)
     Set-FakeAnswer $nodes[1] 'GET /v1/versions' (New-FakeList versions @(1..40 | ForEach-Object { @{ application = "app$_" } }))
 
     function Invoke-Tmux { & tmux -u -f /dev/null -S "$TestDrive/tmux" @args }
@@ -23,7 +23,7 @@ Describe 'Show-VmFleet' {
 
         $text = Show-VmFleet -Node $nodes.name -ErrorVariable failed -ErrorAction SilentlyContinue | Out-String
 
-        $text | Should -BeLike '2 of 3 nodes respond*shop 2.0*RolledBack*canary*12.5%*Unhealthy*lost*app40*old daemon*Events*'
+        $text | Should -BeLike '2 of 3 nodes respond*shop 2.0*RolledBack*canary*12.5%*Unhealthy*lost*app40*Unknown*Events*'
         $text.Contains('[red]\x1b[2J[/') | Should -BeTrue
         $text | Should -Not -Match '\e'
         $failed.TargetObject | Should -Be lost

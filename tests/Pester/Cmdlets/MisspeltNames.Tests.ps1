@@ -39,9 +39,7 @@ Describe 'A filter' -Tag Unit {
     BeforeAll {
         Reset-FakeNode $node
         Set-FakeHistory $node
-        $info = New-FakeNodeInfo | ConvertFrom-Json
-        $info.capabilities += 'app-health', 'events', 'guest-logs'
-        Set-FakeAnswer $node 'GET /v1/node' (ConvertTo-Json $info)
+        Set-FakeAnswer $node 'GET /v1/node' (New-FakeNodeInfo)
         Set-FakeAnswer $node 'GET /v1/events' '[]'
         Set-FakeAnswer $node 'GET /v1/guests/shop/2.0/log' ''
         Set-FakeAnswer $node 'GET /v1/ports' (New-FakeList ports @{ application = 'shop' })

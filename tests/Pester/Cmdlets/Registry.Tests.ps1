@@ -96,7 +96,7 @@ AfterAll {
 Describe 'An image from a registry' -Tag Integration {
     BeforeEach { Set-Docker @{} }
 
-    It 'gives the release of the saved image, and records the digest where older daemons ignore it' {
+    It 'gives the release of the saved image, and records the digest under $schema' {
         skopeo copy -q "oci:$folder/oci:amd64" "oci-archive:$folder/shop.tar"
         $pulled, $saved = "$open/shop:1", "$folder/shop.tar" | ForEach-Object {
             Get-Content "$((Get-Pulled $_).Path)/release.json" | ConvertFrom-Json -AsHashtable

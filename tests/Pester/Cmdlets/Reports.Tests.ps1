@@ -55,7 +55,8 @@ Describe 'Get-AppEvent' -Tag Unit {
     }
 
     It 'names an old daemon and lists the others' {
-        Set-FakeAnswer $nodes[1] 'GET /v1/node' (New-FakeNodeInfo)
+        Set-FakeAnswer $nodes[1] 'GET /v1/node' (New-FakeNodeInfo -Version 0.5.0)
+        $null = Get-VmNode $names
 
         Get-AppEvent -Node $names -ErrorVariable failed -ErrorAction SilentlyContinue | Should -HaveCount 4
         $failed.FullyQualifiedErrorId | Should -BeLike 'CapabilityMissing,*'

@@ -26,6 +26,7 @@ Describe 'Invoke-AppUpgrade' -Tag Unit {
     BeforeEach { Set-FakeRollout $nodes }
 
     It 'prints the exact plan' {
+        foreach ($n in 1, 2) { Set-FakeAnswer $nodes[$n - 1] 'GET /v1/node' (New-FakeNodeInfo "192.0.2.$n" -FleetKey a1) }
         $result = Invoke-InSession -ArgumentList $release {
             param($release)
             $release | Invoke-AppUpgrade -Canary ro2 -CanaryPercent 5 -BakeSec 60 -WhatIf
@@ -52,10 +53,10 @@ Describe 'Invoke-AppUpgrade' -Tag Unit {
     }
 
     It 'names every problem and changes nothing' {
-        Reset-FakeNode $nodes[1]
+        Set-FakeAnswer $nodes[1] 'GET /v1/node' (New-FakeNodeInfo 192.0.2.2 0.6.0)
 
         { Invoke-AppUpgrade @quick -Wave typo -CanaryHeader 'X: 1' } |
-            Should -Throw '*ro2*does not support rollouts*typo*gateway*' -ErrorId 'PreflightFailed,*'
+            Should -Throw '*ro2*too old*typo*gateway*' -ErrorId 'PreflightFailed,*'
         Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
     }
 
@@ -66,7 +67,6 @@ Describe 'Invoke-AppUpgrade' -Tag Unit {
     ) {
         foreach ($index in 0..($Clusters.Count - 1)) {
             $info = New-FakeNodeInfo "192.0.2.$($index + 1)" | ConvertFrom-Json -AsHashtable
-            $info.capabilities += 'app-health', 'rollouts', 'route-gates'
             $info.coordinator = @{ endpoints = , 'etcd'; prefix = $Prefixes[$index]; files = @() }
             $probe = @{ endpoint = 'etcd'; clusterId = $Clusters[$index] }
             Set-FakeAnswer $nodes[$index] 'GET /v1/node' (ConvertTo-Json $info -Depth 3)

@@ -11,10 +11,7 @@ BeforeAll {
 AfterAll { Stop-FakeNode $node }
 
 Describe 'Settings' -Tag Unit {
-    BeforeEach {
-        Reset-FakeNode $node
-        Set-FakeAnswer $node 'GET /v1/node' '{"id":"f00d","daemonVersion":"0.2.0","capabilities":["settings"]}'
-    }
+    BeforeEach { Reset-FakeNode $node }
 
     It 'tells secrets from plain values by their type' {
         Set-AppSetting web EMPTY '' -Node $name
@@ -53,11 +50,5 @@ Describe 'Settings' -Tag Unit {
 
         $found | Out-String | Should -Match 'DB_PASSWORD +\(secret\)'
         (Get-FakeRequest $node -Changing).line | Should -Be 'DELETE /v1/settings/web/DB_PASSWORD'
-    }
-
-    It 'says when the daemon is too old' {
-        Reset-FakeNode $node
-
-        Assert-OneError CapabilityMissing Set-AppSetting { Set-AppSetting web ZONE west -Node $name }
     }
 }

@@ -136,8 +136,7 @@ Describe 'Switch-AppVersion' -Tag Unit {
     }
 
     It 'switches no node if one daemon is too old' {
-        Reset-FakeNode $node
-        Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{})
+        Set-FakeAnswer $node 'GET /v1/node' (New-FakeNodeInfo -Version 0.5.0)
         Assert-OneError CapabilityMissing Switch-AppVersion { $nodes.name | Switch-AppVersion web } -Target $node.name
         Get-Switch | Should -BeNullOrEmpty
     }
@@ -163,10 +162,5 @@ Describe 'Get-AppTraffic' -Tag Unit {
 
         $traffic.Application | Should -Be web
         "$($traffic | Format-AtWidth 80)" | Should -Match 'web +1.0 +Paused +Prepare +No decision.'
-    }
-
-    It 'reports a daemon that is too old' {
-        Reset-FakeNode $node
-        Assert-OneError CapabilityMissing Get-AppTraffic { Get-AppTraffic -Node $node.name }
     }
 }

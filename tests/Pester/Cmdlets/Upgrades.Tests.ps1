@@ -58,9 +58,7 @@ Describe 'Wait-AppUpgrade' -Tag Unit {
     }
 
     It 'waits for a withdrawn version that another node has published again' {
-        $info = New-FakeNodeInfo | ConvertFrom-Json
-        $info.capabilities += 'signed-records'
-        Set-FakeAnswer $nodes 'GET /v1/node' (ConvertTo-Json $info)
+        Set-FakeAnswer $nodes 'GET /v1/node' (New-FakeNodeInfo)
         $null = Get-VmNode $nodes.name
         Set-FakeAnswer $nodes 'GET /v1/upgrades' (New-FakeList upgrades @{})
         Set-FakeAnswer $nodes 'GET /v1/versions/web/2.0/generation' '{"generation":2}'

@@ -117,10 +117,8 @@ Describe 'Compare-AppVersion -Data' -Tag Unit {
         $_ ? $failed : $warned | Should -BeNullOrEmpty
     }
 
-    It 'fails for an unknown application, and on an older daemon' {
+    It 'fails for an unknown application' {
         { Compare-AppVersion other -Data -Node $node.name -ErrorAction Stop } | Should -Throw -ErrorId 'ComparisonUnavailable,*'
-        Reset-FakeNode $node
-        { Compare-AppVersion web -Data -Node $node.name -ErrorAction Stop } | Should -Throw -ErrorId 'CapabilityMissing,*'
         Get-FakeRequest $node -Changing | Should -BeNullOrEmpty
     }
 

@@ -80,7 +80,9 @@ Describe 'Ctrl-C in <Name>' -Tag Unit -ForEach $cases {
         Wait-Until -Because "$Name is to ask $Held" {
             @(Get-FakeRequest $node -Like "$Held*" | Where-Object line -NE "$Held/plan")
         }
-        $asked = @(Get-FakeRequest $node).Count
+        # A rollback still releases its lock.
+        $count = { @(Get-FakeRequest $node | Where-Object line -NotLike '*/lock*').Count }
+        $asked = & $count
         $clock = [Diagnostics.Stopwatch]::StartNew()
         $running.Stop()
         $result = $running.Result()
@@ -88,7 +90,7 @@ Describe 'Ctrl-C in <Name>' -Tag Unit -ForEach $cases {
         $clock.Elapsed.TotalSeconds | Should -BeLessThan 10
         $result.State | Should -Be Stopped
         $result.Lines | Where-Object { $_ -like "*$Advice*" } | Should -Not -BeNullOrEmpty
-        @(Get-FakeRequest $node).Count | Should -Be $asked
+        & $count | Should -Be $asked
     }
 }
 

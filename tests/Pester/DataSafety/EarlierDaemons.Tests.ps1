@@ -1,7 +1,7 @@
-# A fleet of a recent release gets this build's daemon, one node at a time and under load. './build.sh compat' repeats
+# A fleet of the previous release gets this build's daemon, one node at a time and under load. './build.sh compat' repeats
 # the steps on three nodes, with a native build of any commit and with its module.
 
-Describe 'A fleet of <_>' -Tag DataSafety -ForEach abdca0c4, ccea9d24, b53150a4 {
+Describe 'A fleet of <_>' -Tag DataSafety -ForEach abdca0c4 {
     BeforeAll {
         $root = Convert-Path "$PSScriptRoot/../../.."
         Import-Module "$root/tests/Compat/VersionManager.Compat.psm1"

@@ -35,7 +35,6 @@ ln -s ../first.pem live/fullchain.pem; ln -s ../first.key live/privkey.pem
     }
 }
 
-# A running release with a strategy would block the downgrades of other tests.
 AfterAll { $null = Stop-AppVersion secure 1.0 -Node $node -DrainSec 0 -Force -Accept Access, Loss -WarningAction Ignore }
 
 Describe 'HTTPS on a host' -Tag Integration {

@@ -61,17 +61,6 @@ Describe 'Replacing a working daemon' -Tag Integration {
         (Get-DaemonId), (Get-Installation) | Should -Be $before
     }
 
-    It 'is refused for a downgrade to <Release>, which cannot read <File>' -ForEach @(
-        @{ Release = '904ad65'; File = 'state/*.json' }, @{ Release = '139efe0'; File = 'vmproxy.json' }
-    ) {
-        Set-Content $configuration '{}' -Encoding utf8BOM
-        $help = Get-Content "$PSScriptRoot/replacement/help-$Release.txt" -Raw
-        $old = New-Daemon "check) exit 1 ;; --help) cat <<'END'`n${help}END`nexit"
-        $before = Get-DaemonId
-        Get-InstallError @{ DaemonPath = $old } | Should -BeLike "*downgrade is refused*$File*"
-        Get-DaemonId | Should -Be $before
-    }
-
     It 'is rolled back if the new daemon discards state' {
         $before = Get-Installation
         $forgetful = New-Daemon 'serve) echo x >/var/lib/vmproxy/state/guests.json'

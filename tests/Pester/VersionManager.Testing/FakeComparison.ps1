@@ -7,9 +7,7 @@ function Set-FakeComparison {
         # Replaces properties of the shadow; each table is one response.
         [hashtable[]] $Shadow = @{}
     )
-    $info = New-FakeNodeInfo | ConvertFrom-Json
-    $info.capabilities += 'shadows', 'comparisons', 'traces'
-    Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
+    Set-FakeAnswer $Node 'GET /v1/node' (New-FakeNodeInfo)
     Set-FakeAnswer $Node 'GET /v1/gateways' '[{"application":"shop","state":"Running","listen":"tcp/8080"}]'
     $responses = foreach ($changes in $Shadow) {
         $running = @{ application = 'shop'; version = '2.0'; from = '1.0'; id = 'a'; state = 'Running'; phase = 'Ready' }
@@ -33,9 +31,7 @@ function Set-FakeShadow {
         # Replaces properties of the shadow.
         [Parameter(Position = 2)] [hashtable] $Shadow = @{}
     )
-    $info = New-FakeNodeInfo | ConvertFrom-Json
-    $info.capabilities += 'shadows'
-    Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
+    Set-FakeAnswer $Node 'GET /v1/node' (New-FakeNodeInfo)
     $running = @{ application = $Application; version = '2.0'; from = '1.0'; id = '@SHADOW_ID@' }
     $running += @{ state = 'Running'; phase = 'Ready' }
     foreach ($name in $Shadow.Keys) { $running[$name] = $Shadow[$name] }

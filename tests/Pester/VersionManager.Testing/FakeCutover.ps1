@@ -70,15 +70,12 @@ function Set-FakeCutover {
     }
 }
 
-# The JSON of a node with a current daemon. By default, a fake node has one of version 0.1.0.
+# The JSON of a node whose id is its address.
 function New-FakeNodeInfo {
-    param([string] $Address = '192.0.2.7')
-    ConvertTo-Json @{
-        id = $Address; hostName = 'fake'; address = $Address; uplink = 'eth0'; daemonVersion = '0.2.0'; started = $script:started
+    param([string] $Address = '192.0.2.7', [string] $Version = '0.7.0', [string[]] $FleetKey = @())
+    $keys = $FleetKey ? @{ fleetKeys = $FleetKey } : @{}
+    ConvertTo-Json ($keys + @{
+        id = $Address; hostName = 'fake'; address = $Address; uplink = 'eth0'; daemonVersion = $Version; started = $script:started
         residentBytes = 20MB; isolations = @('Namespace')
-        capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'host-folders', 'release-clustered',
-            'release-loopback-clients', 'release-read-only-root', 'settings', 'signatures', 'single-strategy', 'withdraw',
-            'release-timeouts', 'write-journal', 'copy-only', 'data-comparison', 'follower-rebuild', 'follow-hook',
-            'application-user', 'release-scratch'
-    }
+    })
 }

@@ -1,9 +1,7 @@
 # Makes fake nodes plan and complete every import, restart and export of some applications.
 function Set-FakeHandover {
     param([Parameter(Mandatory, Position = 0)] [object[]] $Node, [Parameter(Mandatory, Position = 1)] [string[]] $Application)
-    $info = New-FakeNodeInfo | ConvertFrom-Json
-    $info.capabilities += 'handovers', 'unit-restrictions'
-    Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
+    Set-FakeAnswer $Node 'GET /v1/node' (New-FakeNodeInfo)
     Set-FakeAnswer $Node 'GET /v1/traffic' '{"sequence":1,"items":[]}'
     foreach ($name in $Application) {
         Set-FakeAnswer $Node "POST /v1/handovers/$name/plan" '{"version":"2.0","unit":"shop.service"}'
@@ -15,10 +13,7 @@ function Set-FakeHandover {
 # Makes fake nodes serve PostgreSQL 18 after 'Invoke-DatabaseUpgrade -KeepRollback'.
 function Set-FakeDatabaseUpgrade {
     param([Parameter(Mandatory, Position = 0)] [object[]] $Node)
-    $info = New-FakeNodeInfo | ConvertFrom-Json
-    $info.capabilities += 'handovers'
-    $info.daemonVersion = '0.6.0'
-    Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
+    Set-FakeAnswer $Node 'GET /v1/node' (New-FakeNodeInfo -Version 0.6.0)
     $plan = @{
         from = '15.1'; to = '18.2'; fromPrograms = '/usr/lib/postgresql/15/bin'; toPrograms = '/usr/lib/postgresql/18/bin'
         port = 5432; unit = 'postgresql@15-main.service'; disk = '/var/lib'

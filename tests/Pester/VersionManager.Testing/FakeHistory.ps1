@@ -24,7 +24,6 @@ function Set-FakeHistory {
 
     foreach ($number in 1..$Node.Count) {
         $info = New-FakeNodeInfo "192.0.2.$number" | ConvertFrom-Json
-        $info.capabilities = 'app-health', 'events', 'rollouts'
         $health = $shop + @{ health = 'Unhealthy'; reason = $Text; requests = $requests; history = @($interval) }
         $answers = @{
             'node'       = $info

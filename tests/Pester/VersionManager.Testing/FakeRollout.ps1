@@ -8,9 +8,7 @@ function Set-FakeRollout {
     Reset-FakeNode $Node
     Set-FakeAnswer $Node 'POST /v1/releases' '{"application":"web","version":"2.0","missing":[]}'
     foreach ($number in 1..$Node.Count) {
-        $info = New-FakeNodeInfo "192.0.2.$number" | ConvertFrom-Json
-        $info.capabilities += 'app-health', 'page-gate', 'rollouts', 'route-gates'
-        Set-FakeAnswer $Node[$number - 1] 'GET /v1/node' (ConvertTo-Json $info)
+        Set-FakeAnswer $Node[$number - 1] 'GET /v1/node' (New-FakeNodeInfo "192.0.2.$number")
     }
     if (-not $Paused) { return }
     $folder = (New-Item -ItemType Directory "$($Node[0].root)/release" -Force).FullName

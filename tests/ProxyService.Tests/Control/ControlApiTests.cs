@@ -126,7 +126,7 @@ public sealed class ControlApiTests
         Assert.Equal(("10.0.0.1", "eth0", DaemonFacts.OwnVersion), (info.Address, info.Uplink, info.DaemonVersion));
         Assert.True(Version.Parse(info.DaemonVersion) > new Version(0, 1, 0));
         Assert.Matches($@"^{info.DaemonVersion}(\+[0-9a-f]{{7}})?$", info.DaemonBuild);
-        Assert.Equal(typeof(Capability).GetFields().Select(field => (string?)field.GetValue(null)), info.Capabilities);
+        Assert.Equal(Capability.All, info.Capabilities);
         Assert.Equal([Isolation.Namespace], info.Isolations);
         Assert.Equal(System.Runtime.Intrinsics.Arm.ArmBase.Arm64.IsSupported ? "arm64" : "amd64", info.Architecture);
         Assert.True(info.ResidentBytes > 0);

@@ -118,15 +118,6 @@ public sealed class CutoverTests(CannedFleet fleet) : IClassFixture<CannedFleet>
     }
 
     [Fact]
-    public async Task Plan_CopyOnlyOnAnOlderDaemon_ChangesNothing()
-    {
-        fleet.Reset("1.0", canCopyOnly: false);
-
-        Assert.Contains("-CopyOnly", (await Assert.ThrowsAsync<NodeException>(PlanCopyAsync)).Message, StringComparison.Ordinal);
-        Assert.Empty(fleet.Changes);
-    }
-
-    [Fact]
     public async Task Plan_CopyOnlyDuringACutover_FollowsOnlyACopy()
     {
         fleet.Reset("1.0");

@@ -23,7 +23,7 @@ public sealed class ExportConsentTests(CannedFleet fleet) : IClassFixture<Canned
                 "GET /v1/node",
                 """
                 {"id":"0","hostName":"fake","address":"192.0.2.1","uplink":"eth0","daemonVersion":"0.6.0",
-                 "started":"2026-01-02T03:04:05Z","residentBytes":1,"isolations":[],"capabilities":["cutover","handovers"]}
+                 "started":"2026-01-02T03:04:05Z","residentBytes":1,"isolations":[]}
                 """
             );
         fleet[0].On(Route, $$"""{"version":"{{wanted}}"}""");

@@ -145,7 +145,6 @@ public sealed class DeploymentPlannerTests
     [InlineData("other secret", "keeps its value on n1, n2")]
     [InlineData("no secret, n2 secret", "different values of the secret TOKEN")]
     [InlineData("n2 untagged", "no longer selects n2")]
-    [InlineData("delete n2, no records", "The last rollout included n2")]
     [InlineData("n2 down", "cannot be applied to n2")]
     [InlineData("delete n2, n2 down", "cannot be stopped")]
     [InlineData("setting, approval", "no approval")]

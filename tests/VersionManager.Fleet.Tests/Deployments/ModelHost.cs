@@ -44,7 +44,7 @@ internal sealed class ModelHost(int number)
 
     public NodeState Observe(string salt)
     {
-        var snapshot = new NodeSnapshot(Name, Address) { SupportsPruning = true };
+        var snapshot = new NodeSnapshot(Name, Address);
         if (IsDown || !IsInstalled)
             return IsDown
                 ? new(snapshot with { Error = $"{Name} is down." })
@@ -90,7 +90,6 @@ internal sealed class ModelHost(int number)
                 )),
             ],
             Gateway = Gateway,
-            CreatesFolders = true,
             Folders =
             [
                 .. Folders.Values.Select(folder =>

@@ -5,7 +5,7 @@ using VersionManager.Fleet.Deployments;
 
 namespace VersionManager.Fleet.Tests.Deployments;
 
-/// <summary>The canned daemons are too old to migrate once, and run 2.0.</summary>
+/// <summary>The canned daemons run 2.0.</summary>
 public sealed class ReleaseDefaultsTests(CannedFleet fleet) : IClassFixture<CannedFleet>
 {
     private static readonly ReleaseRequest Web = new()
@@ -24,6 +24,7 @@ public sealed class ReleaseDefaultsTests(CannedFleet fleet) : IClassFixture<Cann
 
         Assert.True((await MakeAsync(Web)).MigratesOnce());
         Assert.False((await MakeAsync(Web with { MigrationStart = MigrationStart.Automatic })).MigratesOnce());
+        Assert.True((await MakeAsync(Web with { Version = new(3, 0) }, fleet.Nodes)).MigratesOnce());
         Assert.Empty(fleet.Output.Warnings);
     }
 
@@ -33,8 +34,7 @@ public sealed class ReleaseDefaultsTests(CannedFleet fleet) : IClassFixture<Cann
         fleet.Reset();
 
         Assert.False((await MakeAsync(Web with { State = ["/data"] })).MigratesOnce());
-        Assert.False((await MakeAsync(Web with { Version = new(3, 0) }, fleet.Nodes)).MigratesOnce());
-        Assert.Matches("state folders.*n1, n2 are too old", string.Concat(fleet.Output.Warnings));
+        Assert.Matches("state folders", string.Concat(fleet.Output.Warnings));
     }
 
     [Theory]

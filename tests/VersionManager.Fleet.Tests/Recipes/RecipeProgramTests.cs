@@ -1,10 +1,11 @@
+using System.Runtime.Versioning;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Recipes;
 using VersionManager.Fleet.Releases;
-using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Fleet.Tests.Recipes;
 
+[UnsupportedOSPlatform("windows")]
 public sealed class RecipeProgramTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("vm-recipes-").FullName;
@@ -32,7 +33,6 @@ public sealed class RecipeProgramTests : IDisposable
             release.Manifest.Files.Where(file => file.Path.Contains("/bin/")).Select(file => $"{file.Path} {file.Mode}").Order()
         );
         Assert.All(NodeArchitecture.All, node => Assert.Null(ReleaseArchitecture.FindMismatch(release, node)));
-        Assert.False(ShadowRecipe.IsOutdated(release));
     }
 
     [Fact]

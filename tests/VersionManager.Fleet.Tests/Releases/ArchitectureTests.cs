@@ -36,7 +36,7 @@ public sealed partial class ArchitectureTests : IDisposable
     [InlineData("amd64", null, false)]
     [InlineData("script", "arm64", false)]
     [InlineData("i386", "amd64", false)]
-    public void RequireFeatures_StartProgram_IsRefusedOnAnotherArchitecture(string program, string? node, bool refused)
+    public void RequireFit_StartProgram_IsRefusedOnAnotherArchitecture(string program, string? node, bool refused)
     {
         // The copy is executable, and stays so.
         File.Copy("/bin/true", Path.Combine(_folder, "run"));
@@ -51,7 +51,7 @@ public sealed partial class ArchitectureTests : IDisposable
     [InlineData("script arm64 arm64", true)]
     [InlineData("arm64 amd64", false)]
     [InlineData("script", false)]
-    public void RequireFeatures_RootArchive_IsRefusedIfNoProgramFits(string programs, bool refused)
+    public void RequireFit_RootArchive_IsRefusedIfNoProgramFits(string programs, bool refused)
     {
         using (TarWriter archive = new(File.Create(Path.Combine(_folder, "root.tar"))))
         {
@@ -79,12 +79,8 @@ public sealed partial class ArchitectureTests : IDisposable
             Root = root,
         };
         ReleaseFolder release = new ReleaseBuilder(_folder).Build(manifest, TestContext.Current.CancellationToken);
-        NodeInfo node = new("f00d", "n", "192.0.2.7", "eth0", "0.2.0", default, 0, [])
-        {
-            Architecture = architecture,
-            Capabilities = Capability.All,
-        };
-        Exception? error = Record.Exception(() => new ReleasePublisher(release, _ => { }).RequireFeatures(new("n", node)));
+        NodeInfo node = new("f00d", "n", "192.0.2.7", "eth0", "0.7.0", default, 0, []) { Architecture = architecture };
+        Exception? error = Record.Exception(() => new ReleasePublisher(release).RequireFit("n", node));
         if (error is not null)
             Assert.Equal(NodeErrorKind.UnsupportedNode, Assert.IsType<NodeException>(error).Kind);
         return error?.Message;

@@ -94,7 +94,7 @@ public sealed class RollbackPlannerTests(CannedFleet fleet) : IClassFixture<Cann
     [InlineData(2, "RolloutLocked")]
     public async Task PlanUndo_WithALock_IsRefusedIfThatIsRenewed(int renewals, string? refusal)
     {
-        fleet.Reset(hasRollouts: true);
+        fleet.Reset();
         fleet[0].On("GET /v1/rollouts/web", Locked(1), Locked(renewals));
 
         Assert.Equal(refusal, ((NodeException?)await Record.ExceptionAsync(UndoAsync))?.Kind.ToString());
@@ -104,9 +104,9 @@ public sealed class RollbackPlannerTests(CannedFleet fleet) : IClassFixture<Cann
     }
 
     private Task<RollbackPlan?> RestartAsync(RollbackPlan plan) =>
-        new KeptRestart(plan, Options, fleet.Work).RunAsync(fleet.Nodes, obsolete: false, allowMixed: false);
+        new KeptRestart(plan, Options, fleet.Work).RunAsync(fleet.Nodes, allowMixed: false);
 
-    private Task<RollbackPlan?> UndoAsync() => Planner.PlanUndoAsync("web", fleet.Nodes, [null], false, false);
+    private Task<RollbackPlan?> UndoAsync() => Planner.PlanUndoAsync("web", fleet.Nodes, [null], false);
 
     private Task<IReadOnlyList<PlannedCutover>> SwitchBackAsync() =>
         Planner.PlanSwitchBackAsync("web", fleet.Nodes, new(2, 0), new(1, 0));

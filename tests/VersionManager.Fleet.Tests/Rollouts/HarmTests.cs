@@ -81,11 +81,12 @@ public sealed class HarmTests
     [Fact]
     public void Problems_IdleSiteOnADaemonWithoutRequests_IsRefused()
     {
-        FleetSnapshot fleet = Fleets.Of(2).With("n2", node => node with { LacksPageGate = true });
+        FleetSnapshot fleet = Fleets.Of(2).With("n2", node => node with { Outdated = "Too old." });
 
         string problem = Assert.Single(Problems(Releases["shared"], fleet, new RolloutOptions().AcceptingQuietSite()));
 
-        Assert.EndsWith("[GatesNeedNewerDaemon]", problem, StringComparison.Ordinal);
+        Assert.Equal("Too old.", problem);
+        Assert.Empty(Problems(Releases["shared"], fleet, new()));
     }
 
     [Fact]

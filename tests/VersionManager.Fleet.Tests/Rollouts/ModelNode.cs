@@ -23,13 +23,12 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
     public bool ReturnsErrors { get; set; }
     public bool DeniesAccess { get; set; }
     public bool UsesMoreMemory { get; set; }
-    public bool HasOldDaemon { get; set; }
     public bool IsIdle { get; set; }
     public bool HasOldVersion { get; set; } = true;
     public bool IsRetired { get; set; }
     public RolloutLock? Lock => clock.GetUtcNow() < _expiry ? _lock : null;
 
-    private bool IsSuspected => Record is { IsSuspected: true } && !HasOldDaemon;
+    private bool IsSuspected => Record is { IsSuspected: true };
 
     private MemberStage Reached =>
         Active == Fleets.New ? MemberStage.Promoted

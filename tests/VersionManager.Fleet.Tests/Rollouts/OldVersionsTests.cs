@@ -91,7 +91,6 @@ public sealed class OldVersionsTests
         AssertProblem("only copy", Fleet([WithData[2]]), stateful, new() { Keep = 0, RemoveState = true });
         AssertProblem("Add -Keep", Fleet(History), Fleets.Web, new() { RemoveState = true });
         AssertProblem("either", Fleet(History), Fleets.Web, new() { Keep = 1, Retire = true });
-        AssertProblem("Install-VmNode", Fleets.Of(1), Fleets.Web, new() { Keep = 1 });
     }
 
     [Fact]
@@ -114,9 +113,10 @@ public sealed class OldVersionsTests
     public void Plan_WithADeadNodeInTheBudget_DeploysWithoutPruning(string dead, string? address)
     {
         var options = new RolloutOptions { Keep = 2, FailureBudget = "1" };
-        FleetSnapshot fleet = new FleetSnapshot([
-            .. Fleets.Of(3).Nodes.Select(node => node with { Versions = History, SupportsPruning = true }),
-        ]).With(dead, _ => new(dead, address) { Error = "It is down." });
+        FleetSnapshot fleet = new FleetSnapshot([.. Fleets.Of(3).Nodes.Select(node => node with { Versions = History })]).With(
+            dead,
+            _ => new(dead, address) { Error = "It is down." }
+        );
         var checks = new FleetChecks(Fleets.Web, fleet, options);
         var model = new ModelFleet(options, snapshot: fleet);
         foreach (ModelNode node in model.Nodes)
@@ -153,5 +153,5 @@ public sealed class OldVersionsTests
     private static AppVersionInfo Known(int minor, AppVersionState state) => Fleets.Known(new Version(1, minor), state);
 
     private static FleetSnapshot Fleet(AppVersionInfo[] versions) =>
-        Fleets.Of(1).With("n1", node => node with { Versions = versions, Active = new Version(1, 4), SupportsPruning = true });
+        Fleets.Of(1).With("n1", node => node with { Versions = versions, Active = new Version(1, 4) });
 }

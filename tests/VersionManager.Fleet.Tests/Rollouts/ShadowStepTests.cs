@@ -44,13 +44,13 @@ public sealed class ShadowStepTests
     public void Problems_ImpossibleShadow_NamesEachCause()
     {
         var other = new ShadowInfo("web", new(3, 0), Fleets.Old, "id", ShadowState.Running, default, default);
-        FleetSnapshot fleet = Fleets.Of(2).With("n1", node => node with { SupportsShadows = true, Shadow = other });
+        FleetSnapshot fleet = Fleets.Of(2).With("n1", node => node with { Shadow = other });
         var shadow = new ShadowPlan(new("") { Memory = "lots", AllowOutbound = ["tcp/5432"] }, new());
 
         IEnumerable<string> problems = new ShadowChecks(Fleets.Web, fleet, new() { Canary = ["2"], Shadow = shadow }).Problems();
 
         Assert.Matches(
-            "release with the HTTP gateway.*ShadowMemory.*hostPorts.*daemon of n2.*no HTTP gateway on n1.*Another version",
+            "release with the HTTP gateway.*ShadowMemory.*hostPorts.*no HTTP gateway on n1.*Another version",
             string.Join(' ', problems)
         );
     }

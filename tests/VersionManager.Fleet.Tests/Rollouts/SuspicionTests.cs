@@ -84,42 +84,20 @@ public sealed class SuspicionTests
     [InlineData("no traffic", "The gates had too little data")]
     [InlineData("first deployment", "The gates were inconclusive")]
     [InlineData("no reverse hook", "Switching back would lose")]
-    [InlineData("own data on an old daemon", "The gates were inconclusive")]
     public void Pause_WithoutASuspicionOrASafeWayBack_KeepsTheClientsAndSaysSo(string situation, string reason)
     {
         var fleet = new ModelFleet(
             new() { Times = new(SampleTimeout: 1), AcceptDataLoss = true },
-            situation switch
-            {
-                "no reverse hook" => Fleets.Store with { Hooks = new() { Migrate = ["copy"] } },
-                "own data on an old daemon" => Fleets.Store with { Strategy = null },
-                _ => null,
-            },
+            situation == "no reverse hook" ? Fleets.Store with { Hooks = new() { Migrate = ["copy"] } } : null,
             snapshot: Fleets.Of(1).With("n1", node => situation == "first deployment" ? node with { Active = null } : node)
         );
         ModelNode only = fleet.Nodes[0];
         (only.IsIdle, only.DeniesAccess) = (situation == "no traffic", situation != "no traffic");
-        only.HasOldDaemon = situation == "own data on an old daemon";
 
         AppRollout rollout = fleet.Finish(Driver(fleet).StartAsync(Token));
 
         Assert.Equal((RolloutState.Paused, Fleets.New), (rollout.State, only.Active));
         Assert.StartsWith($"2.0 keeps its clients on n1. {reason}", rollout.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Suspicion_OnOldDaemons_EmptiesACanaryRuleAndRollsAPromotionBack()
-    {
-        var fleet = new ModelFleet(new() { Percentages = [10] });
-        Array.ForEach(fleet.Nodes, node => node.HasOldDaemon = true);
-        fleet.Nodes[0].DeniesAccess = fleet.Nodes[1].UsesMoreMemory = true;
-
-        AssertReturned(fleet, fleet.Finish(Driver(fleet).StartAsync(Token)));
-        Assert.Null(fleet.Nodes[0].Record!.Canary);
-        AppRollout rollout = fleet.Finish(Driver(fleet).ApproveAsync(Token));
-
-        Assert.Equal(RolloutState.RolledBack, rollout.State);
-        Assert.Contains("Install-VmNode", rollout.Message, StringComparison.Ordinal);
     }
 
     [Fact]

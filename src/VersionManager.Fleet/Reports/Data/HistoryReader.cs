@@ -41,11 +41,8 @@ internal sealed class HistoryReader(IReadOnlyList<NodeReference> nodes, FleetWor
             : throw NotFound($"There are no events of the {subject}");
     }
 
-    private static async Task<IReadOnlyList<RolloutStatus>> ListAsync(VmNode node, CancellationToken cancellation)
-    {
-        await node.Client.RequireAsync(Capability.Events, "reports", cancellation).ConfigureAwait(false);
-        return await node.Client.GetRolloutsAsync(cancellation).ConfigureAwait(false);
-    }
+    private static Task<IReadOnlyList<RolloutStatus>> ListAsync(VmNode node, CancellationToken cancellation) =>
+        node.Client.GetRolloutsAsync(cancellation);
 
     // A lost node is often why the report is wanted, so it is only a warning.
     private async Task<IReadOnlyList<(NodeReference Node, T Value)>> AskAsync<T>(

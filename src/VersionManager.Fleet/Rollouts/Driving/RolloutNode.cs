@@ -30,7 +30,7 @@ internal sealed class RolloutNode(string application, RolloutMember member, Node
         [
             .. nodes
                 .OfType<VmNode>()
-                .Where(node => node.IPAddress is not null && node.Capabilities.Contains(Capability.Rollouts))
+                .Where(node => node.IPAddress is not null)
                 .DistinctBy(node => node.IPAddress)
                 .OrderBy(node => node.IPAddress, StringComparer.Ordinal),
         ];

@@ -45,7 +45,7 @@ internal sealed class RolloutSurvey(RolloutAuthor author, FleetWork work)
     /// <exception cref="NodeException">No node has a rollout.</exception>
     public async Task<RolloutTarget> FindAsync(string application, IReadOnlyList<NodeReference> nodes, bool isUrgent)
     {
-        ConcurrentQueue<(RolloutStatus Status, NodeCapabilities Capabilities)> responses = [];
+        ConcurrentQueue<(RolloutStatus Status, string Node, NodeInfo Info)> responses = [];
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(work.Cancellation);
         IReadOnlyList<NodeFailure> failures = [];
         try
@@ -64,8 +64,8 @@ internal sealed class RolloutSurvey(RolloutAuthor author, FleetWork work)
             work.Output.WriteWarning(error.Message);
 
         var members = responses.Where(response => response.Status.Record is not null).ToArray();
-        foreach ((_, NodeCapabilities capabilities) in members)
-            capabilities.CheckSigning(author.Signer.HasKey);
+        foreach ((_, string node, NodeInfo info) in members)
+            author.Signer.RequireKeyFor(node, info);
         RolloutEnvelope latest =
             await LatestAsync(members.Select(member => member.Status)).ConfigureAwait(false)
             ?? throw new NodeException(
@@ -77,11 +77,10 @@ internal sealed class RolloutSurvey(RolloutAuthor author, FleetWork work)
 
         async Task<RolloutStatus> AskAsync(VmNode node, CancellationToken timeout)
         {
-            var capabilities = new NodeCapabilities(node.Name, await node.RefreshAsync(timeout).ConfigureAwait(false));
-            capabilities.Require(Capability.Rollouts, "rollouts");
+            NodeInfo info = await node.RefreshAsync(timeout).ConfigureAwait(false);
             RolloutStatus status = await node.Client.GetRolloutAsync(application, null, 0, timeout).ConfigureAwait(false);
             bool isOpen = status.Record?.Open().IsOpen == true;
-            responses.Enqueue((status, capabilities));
+            responses.Enqueue((status, node.Name, info));
             if (isUrgent && isOpen && 2 * responses.Count >= nodes.Count)
                 enough.CancelAfter(StragglerTimeout);
             return status;

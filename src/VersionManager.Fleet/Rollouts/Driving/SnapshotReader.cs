@@ -31,11 +31,16 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
         SurveyResult<NodeSnapshot> result = await work.AskAsync(nodes, ReadAsync).ConfigureAwait(false);
         Dictionary<NodeReference, NodeSnapshot> snapshots = result.Responses.ToDictionary();
         foreach ((NodeReference node, Exception error) in result.Failures)
+        {
+            // The failure budget is for nodes that are down. This one would take the version from its peers, without gates.
+            if (error is NodeException { Kind: NodeErrorKind.CapabilityMissing })
+                _problems.Enqueue(error.Message);
             snapshots[node] = new NodeSnapshot(node.Name, node.KnownAddress)
             {
                 Error = error.Message,
                 LacksDaemon = error is NodeException { Kind: NodeErrorKind.DaemonNotInstalled or NodeErrorKind.DaemonNotRunning },
             };
+        }
         return new FleetSnapshot([
             .. nodes.Select(node => snapshots[node] with { Tags = NodeRegistry.Shared.TagsOf(node.Name) }),
         ]);
@@ -45,14 +50,10 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
     {
         NodeTraffic view = await ReadSettledAsync(node, cancellation).ConfigureAwait(false);
         var snapshot = new NodeSnapshot(node.Name, view.Address) { Versions = view.Versions, Traffic = view.Traffic };
-        await CheckSupportAsync(node, view.Capabilities, cancellation).ConfigureAwait(false);
-        if (!view.Capabilities.Has(Capability.Rollouts))
-            return snapshot;
-
-        if (ReadsShadows && view.Capabilities.Has(Capability.Shadows))
+        await CheckSupportAsync(node, view.Info, cancellation).ConfigureAwait(false);
+        if (ReadsShadows)
             snapshot = snapshot with
             {
-                SupportsShadows = true,
                 Shadow = await node.Client.FindShadowAsync(_application, cancellation).ConfigureAwait(false),
                 HasGateway = await node.Client.HasHttpGatewayAsync(_application, cancellation).ConfigureAwait(false),
             };
@@ -68,8 +69,7 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
         return snapshot with
         {
             Status = status,
-            LacksPageGate = !view.Capabilities.Has(Capability.PageGate),
-            SupportsPruning = view.Capabilities.Has(Capability.Prune),
+            Outdated = view.Info.FindOutdated(node.Name, DaemonVersions.SafeDefaults)?.Message,
             Active = IsFailedFirstDeployment(snapshot, status) ? null : status.Active,
             Peers = [.. peers.Except([view.Address])],
             HasOtherRelease =
@@ -99,14 +99,12 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
         && status.Generations.GetValueOrDefault(last.Version.ToString()) <= last.Publication + 1
         && node.LiveVersions.All(version => version == last.Version);
 
-    private async Task CheckSupportAsync(VmNode node, NodeCapabilities capabilities, CancellationToken cancellation)
+    private async Task CheckSupportAsync(VmNode node, NodeInfo info, CancellationToken cancellation)
     {
         try
         {
-            capabilities.Require(Capability.Rollouts, "rollouts");
-            capabilities.Require(Capability.AppHealth, "health gates");
-            new ReleasePublisher(release, _ => { }).RequireFeatures(capabilities);
-            capabilities.CheckSigning(signer.HasKey);
+            new ReleasePublisher(release).RequireFit(node.Name, info);
+            signer.RequireKeyFor(node.Name, info);
             await signer.CheckKeyAsync(node, _application, cancellation).ConfigureAwait(false);
         }
         catch (Exception error) when (error is NodeException or ProblemException or ReleaseException)

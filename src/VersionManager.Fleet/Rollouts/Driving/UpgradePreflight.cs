@@ -3,7 +3,6 @@ using VersionManager.Contracts.Findings;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Releases;
-using VersionManager.Fleet.Shadows;
 using Finding = VersionManager.Contracts.Findings.Finding;
 
 namespace VersionManager.Fleet.Rollouts;
@@ -103,12 +102,6 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
             );
         }
 
-        // Checked here, because the step itself may run in a shell without the release.
-        if (options.Shadow is not null && ShadowRecipe.IsOutdated(release))
-            Problems.Add(
-                "The release's recipe does not support shadows, and would disturb the active version. "
-                    + "Make the release again with New-AppRelease -Recipe -Force."
-            );
         AddFindings(await FindUnsavedFilesAsync(fleet, nodes).ConfigureAwait(false));
         var checks = new FleetChecks(release.Manifest, fleet, options);
         var shadows = new ShadowChecks(release.Manifest, fleet, options);
@@ -208,7 +201,7 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         throw new NodeException(
             NodeErrorKind.PreflightFailed,
             release.Manifest.Application,
-            string.Join("\n- ", Problems.Concat(further).Prepend(heading))
+            string.Join("\n- ", Problems.Union(further).Prepend(heading))
         );
     }
 }

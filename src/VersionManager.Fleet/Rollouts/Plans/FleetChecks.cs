@@ -10,12 +10,6 @@ namespace VersionManager.Fleet.Rollouts;
 /// <summary>Finds what in the state of a fleet prevents a rollout, or deserves a warning.</summary>
 internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, RolloutOptions options)
 {
-    private static readonly Rule GatesNeedNewerDaemon = Rule.Warning(
-        Harm.WrongResult,
-        "The daemons of {nodes} send no requests of their own, so a release that fails them all would pass on an idle site.",
-        "Upgrade them with Install-VmNode."
-    );
-
     private static readonly Rule OldVersionTakesJobs = Rule.Warning(
         Harm.WrongResult,
         "{versions} will still run after the rollout, and may take jobs.",
@@ -29,6 +23,7 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
         [
             .. Membership(),
             .. Versions(),
+            .. Daemons(),
             .. _planner.Old.Problems(),
             .. _planner.Pending.Length > 0 ? Safety() : Service(),
             .. Judged(Severity.Refusal),
@@ -70,11 +65,16 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
             yield return LeftWrites.RollbackLosesWrites.Of($"{release.Application} {_version}", "it has no reverse hook");
         if (!_planner.IsCutover && LeftWrites.Find(release) is [var loss])
             yield return loss;
-        bool passesWithoutClients = options.Gates.MinimumSample == 0 || options.Times.AcceptsQuietSite;
-        if (release.Gateway is { Program: null } && passesWithoutClients && Where(node => node.LacksPageGate) is { } outdated)
-            yield return GatesNeedNewerDaemon.Of(outdated);
         if (release.HasNoClients() && _planner.Old.Working is [_, ..] working)
             yield return OldVersionTakesJobs.Of(string.Join<Version>(", ", working));
+    }
+
+    // Without the page gate, a release that fails every request would pass on an idle site.
+    private IEnumerable<string> Daemons()
+    {
+        bool passesWithoutClients = options.Gates.MinimumSample == 0 || options.Times.AcceptsQuietSite;
+        bool needsPageGate = release.Gateway is { Program: null } && passesWithoutClients && !_planner.IsFirstDeployment;
+        return needsPageGate ? fleet.Reachable.Select(node => node.Outdated).OfType<string>() : [];
     }
 
     private IEnumerable<string> Membership()

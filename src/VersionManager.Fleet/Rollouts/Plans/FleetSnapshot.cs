@@ -49,13 +49,11 @@ internal sealed record NodeSnapshot(string Name, string? Address)
     public TrafficInfo? Traffic { get; init; }
     public RolloutStatus? Status { get; init; }
     public IReadOnlyList<string> Peers { get; init; } = [];
-    public bool LacksPageGate { get; init; }
-    public bool SupportsPruning { get; init; }
 
-    /// <summary>Whether its daemon runs shadows. This and the next two are read only for a rollout that needs one.</summary>
-    public bool SupportsShadows { get; init; }
+    /// <summary>The error for what needs <see cref="DaemonVersions.SafeDefaults"/>; null if its daemon has that.</summary>
+    public string? Outdated { get; init; }
 
-    /// <summary>The application's shadow; null if it has none.</summary>
+    /// <summary>The application's shadow; null if it has none. This and the next are read only if a rollout needs one.</summary>
     public ShadowInfo? Shadow { get; init; }
 
     /// <summary>Whether the application's clients pass the HTTP gateway.</summary>

@@ -56,13 +56,7 @@ internal sealed class OldVersions(ReleaseManifest release, FleetSnapshot fleet, 
         }
         if (options.Retire)
             yield return "-Retire stops all older versions permanently, so none can be kept. Use either -Keep or -Retire.";
-        if (fleet.Reachable.Where(node => !node.SupportsPruning).ToArray() is [_, ..] outdated)
-            yield return $"The daemon on {NodeNames.Of(outdated)} does not support -Keep. Upgrade it with Install-VmNode.";
-        else if (
-            options.Keep > 0
-            && !isCutover
-            && (release.OwnsData() || _older.Any(known => known.IsDefault && !CanKeep(known)))
-        )
+        if (options.Keep > 0 && !isCutover && (release.OwnsData() || _older.Any(known => known.IsDefault && !CanKeep(known))))
             yield return "Each version has its own data, so a kept one would miss writes and then serve stale data. Use -Keep 0, "
                 + (
                     release.Shared is not null && !release.OwnsData()

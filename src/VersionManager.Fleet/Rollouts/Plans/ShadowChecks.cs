@@ -41,9 +41,7 @@ internal sealed class ShadowChecks(ReleaseManifest release, FleetSnapshot fleet,
 
     private IEnumerable<string> OfNodes(ShadowPlan shadow)
     {
-        if (Where(node => !node.SupportsShadows) is { } old)
-            yield return $"The daemon of {old} does not support {shadow.Parameter}. Upgrade it with Install-VmNode.";
-        if (shadow.Comparison is not null && Where(node => node is { SupportsShadows: true, HasGateway: false }) is { } direct)
+        if (shadow.Comparison is not null && Where(node => !node.HasGateway) is { } direct)
             yield return $"The active version has no HTTP gateway on {direct}, so -Compare has no requests to mirror.";
         if (Where(node => node.Shadow is { State: not ShadowState.Failed } other && other.Version != release.Version) is { } busy)
             yield return $"Another version runs as a shadow on {busy}. Remove it with Remove-AppShadow.";

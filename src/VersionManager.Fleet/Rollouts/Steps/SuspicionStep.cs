@@ -12,34 +12,17 @@ internal sealed class SuspicionStep(StepContext context)
 
     private IEnumerable<MemberLink> Exposed => context.Session.Links.Where(link => _stages[link.Name] >= MemberStage.Canary);
 
-    /// <summary>Does what the record alone does not. Returns a rollback if only that moves the clients, and else null.</summary>
-    public async Task<RolloutRecord?> ReturnClientsAsync(CancellationToken cancellation)
+    /// <summary>Does what the record alone does not.</summary>
+    public async Task ReturnClientsAsync(CancellationToken cancellation)
     {
-        (RolloutRecord record, RolloutPlan plan) = (context.Record, context.Plan);
-        if (plan.Baselines.Count > 0)
+        if (context.Plan.Baselines.Count > 0)
         {
             await SwitchBackAsync(cancellation).ConfigureAwait(false);
-            return null;
+            return;
         }
         await context.Session.SynchronizeAsync(cancellation).ConfigureAwait(false);
-
-        // A daemon that knows of suspicions says why it keeps the clients.
-        string[] outdated =
-        [
-            .. Exposed
-                .Where(link => link is { IsInSync: true, Status: { Waiting: null, Failure: null } } && HasClients(link))
-                .Select(link => link.Name)
-                .Intersect(plan.Steps.SelectMany(step => step.Nodes))
-                .Except(plan.Newcomers),
-        ];
-        if (outdated.Length > 0 && !plan.HasSeparateData)
-            return record.Abort(
-                $"The daemon on {NodeNames.Of(outdated)} is too old to return clients during a pause; Install-VmNode updates it. "
-                    + record.Message
-            );
         string[] returned = [.. Exposed.Where(link => link.IsInSync && !HasClients(link)).Select(link => link.Name)];
         await context.Actions.DisconnectAsync(returned, cancellation).ConfigureAwait(false);
-        return null;
     }
 
     public async Task<RolloutRecord> RestoreClientsAsync(CancellationToken cancellation)

@@ -134,17 +134,6 @@ Describe 'A rehearsal' {
         Test-AppRelease $newer -Rehearse -Node $node -Quiet -ErrorAction Stop | Should -BeExactly $Expected
     }
 
-    It 'refuses a copy of a recipe that does not know shadows' {
-        $folder = "$TestDrive/outdated"
-        Copy-Item $newer $folder -Recurse
-        $null = New-Item "$folder/recipe/.vm-recipe" -Force
-        $null = New-AppRelease $folder ledger 2.0 ledger.py, serve -Force
-
-        $result = Test-AppRelease $folder -Rehearse -Node $node -ErrorAction SilentlyContinue
-
-        $result.Reason | Should -BeLike '*recipe does not support shadows*New-AppRelease*'
-    }
-
     It 'does nothing with -WhatIf' {
         $events = @(Get-AppEvent ledger -Node $node).Count
 

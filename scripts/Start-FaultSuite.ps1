@@ -1,1 +1,0 @@
-../tests/Start-FaultSuite.ps1
