@@ -10,8 +10,8 @@ function Get-NodeInventory {
         # Not those that carry operators' commands, nor the supervisor's, nor the tools by which the daemon looks at its network.
         $processes | Where-Object Line -NotMatch '^sshd|^sleep|connect --socket|^/usr/sbin/(ip|nft) ' |
             ForEach-Object { "process $($_.Line)" }
-        # Copies of this machine's mounts are none of the node's.
-        Read-ProcFile "/proc/$($daemon.Id)/mounts" | Where-Object { $_ -notmatch ' /tmp/vm-testbed-' } |
+        # Copies of this machine's mounts are none of the node's. Other tests remove theirs at any time.
+        Read-ProcFile "/proc/$($daemon.Id)/mounts" | Where-Object { $_ -notmatch ' /tmp/(vm-testbed|vmproxy-disk)-' } |
             ForEach-Object { "mount $(($_ -split ' ')[1, 2])" }
         [IO.Directory]::GetDirectories((Get-NodeGroup $Node), '*', 'AllDirectories') | ForEach-Object { "group $_" }
         Invoke-Tool ip -n $space -o link show | ForEach-Object { "link $(($_ -split '[:@]')[1])" }
