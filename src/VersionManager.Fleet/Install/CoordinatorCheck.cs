@@ -11,7 +11,7 @@ internal static class CoordinatorCheck
         if (node.Coordinator.Count == 0)
             return [];
 
-        IReadOnlyList<CoordinatorProbe> probes = await node.Client.ProbeCoordinatorAsync(cancellation).ConfigureAwait(false);
+        IReadOnlyList<CoordinatorProbe> probes = await node.InstallClient.ProbeCoordinatorAsync(cancellation).ConfigureAwait(false);
         return probes.Select(probe => new NodeCheck(
             node.Name,
             "Coordinator",

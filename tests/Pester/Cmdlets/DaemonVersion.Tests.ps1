@@ -92,6 +92,18 @@ Describe 'A daemon before 0.6.0' -Tag Unit {
         (Get-FakeRequest $node -Changing).line | Should -Contain 'PUT /v1/fleet'
     }
 
+    It 'has its coordinator checked by Install-VmNode, if it stays' {
+        $info = New-FakeNodeInfo -Version 0.5.0 | ConvertFrom-Json -AsHashtable
+        $info.coordinator = @{ endpoints = @('http://etcd1:2379'); prefix = '/vmproxy'; files = @() }
+        Set-FakeAnswer $node 'GET /v1/node' (ConvertTo-Json $info -Depth 3)
+        Set-FakeAnswer $node 'GET /v1/coordinator' '[]'
+        $daemon = New-FakeDaemonFile "$TestDrive/vmproxy" -Comment newer
+
+        $null = Install-VmNode $name -DaemonPath $daemon -ErrorAction Stop -WarningAction Ignore
+
+        (Get-FakeRequest $node).line | Should -Contain 'GET /v1/coordinator'
+    }
+
     It 'is asked for its guests and removed by Uninstall-VmNode' {
         Uninstall-VmNode $name -Force -ErrorAction Stop
 
