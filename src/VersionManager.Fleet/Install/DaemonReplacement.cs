@@ -81,14 +81,15 @@ internal sealed class DaemonReplacement(VmNode node, RemoteScript script, Daemon
     private Task<string> SwitchAsync() =>
         RunAsync(
             "restarting the daemon",
-            $"""
-            {service.StopCommand}
+            $$"""
+            {{service.StopCommand}}
             mkdir -m 700 "$backup.new"
+            for f in "$state"/*; do [ ! -d "$f" ] || mkdir "$backup.new/${f##*/}"; done
             for f in "$state"/*.json "$state"/*.damaged-*; do [ ! -f "$f" ] || cp -p "$f" "$backup.new"; done
             mv "$backup.new" "$backup"
             for f; do mv -f "$f.new" "$f"; done
-            for f in {Obsolete}; do rm -f "$f"; done
-            {service.StartCommand}
+            for f in {{Obsolete}}; do rm -f "$f"; done
+            {{service.StartCommand}}
             """
         );
 
@@ -134,6 +135,7 @@ internal sealed class DaemonReplacement(VmNode node, RemoteScript script, Daemon
                             cp -p "$f" "$target.new"; sync "$target.new"; mv -f "$target.new" "$target"
                         done
                         for f in "$state"/*.json "$state"/*.damaged-*; do [ -e "$backup/${f##*/}" ] || rm -f "$f"; done
+                        for f in "$state"/*; do [ ! -d "$f" ] || [ -d "$backup/${f##*/}" ] || rm -rf "$f"; done
                     fi
                     {{service.StartCommand}}
                     rm -rf "$backup" "$backup.new"

@@ -12,7 +12,7 @@ BeforeAll {
 
     function Get-Installation {
         Invoke-TestNode 0 ('cd /var/lib/vmproxy/state; cksum /usr/local/bin/vm* /etc/vmproxy/* /etc/systemd/system/vmproxy* ' +
-            'node.json added.json *.damaged-* 2>/dev/null') -AllowFailure
+            'node.json added.json added/file *.damaged-* 2>/dev/null') -AllowFailure
     }
 
     # A daemon that is a shell script with these cases for its command. Other commands go to the real daemon.
@@ -95,7 +95,8 @@ Describe 'Replacing a working daemon' -Tag Integration {
         It 'restores binaries, configuration and state if the new daemon fails, and stops the rollout' {
             Set-Content $configuration '{ "syncSlots": 7 }' -Encoding unicode
             Set-Content "$TestDrive/gateway" 'another gateway'
-            $broken = New-Daemon 'serve) cd /var/lib/vmproxy/state; echo ''{"format":99}'' | tee *.json added.json; exit 1'
+            $broken = New-Daemon 'serve) cd /var/lib/vmproxy/state; mkdir added
+                echo ''{"format":99}'' | tee *.json added.json added/file; exit 1'
             $before = (Get-Installation), (Get-DaemonId 1)
 
             $with = @{ DaemonPath = $broken; GatewayPath = "$TestDrive/gateway"; Address = $fleet.Hosts[0].Address }
