@@ -45,9 +45,6 @@ internal sealed class DataPaths(
     /// <summary>Updates an application's paths, unless clients wait for a cutover: renames would lengthen the pause.</summary>
     public void Apply(string application)
     {
-        // A daemon before 0.6.0 would not find the renamed folders.
-        if (probation.IsRunning)
-            return;
         lock (_lock)
         {
             TrafficRecord traffic = versions.View.TrafficOf(application);
@@ -60,6 +57,14 @@ internal sealed class DataPaths(
                 Assign(data, new(application, version), problems);
             _problems[application] = [.. problems];
         }
+    }
+
+    /// <summary>Like <see cref="Apply"/>, where no cutover requires it. It waits while the installer may still restore a daemon
+    /// before 0.6.0, which would not find the renamed folders.</summary>
+    public void Maintain(string application)
+    {
+        if (!probation.IsRunning)
+            Apply(application);
     }
 
     /// <summary>Frees the paths that an export does not give to its version.</summary>

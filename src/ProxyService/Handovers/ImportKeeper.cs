@@ -55,7 +55,7 @@ internal sealed class ImportKeeper(
         TimeSpan interval = isOnProbation ? JobInterval : Interval;
         // While a unit is stopped, an operator may be restoring into its data path.
         foreach (ImportOrigin origin in table.Origins.Where(origin => !stopped.Contains(origin.Application)))
-            paths.Apply(origin.Application);
+            paths.Maintain(origin.Application);
         await filters.ApplyAsync(stoppingToken);
         // Asking systemd would lengthen a pause, and a daemon before 0.6.0 could not give a unit back.
         foreach (ImportOrigin origin in table.Origins.Where(origin => !isOnProbation && IsIdle(origin.Application)))

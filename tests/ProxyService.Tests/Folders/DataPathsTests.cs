@@ -91,17 +91,28 @@ public sealed class DataPathsTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Apply_WhileTheInstallerMayRejectTheDaemon_RenamesOnlyAfterwards(bool isAccepted)
+    public async Task Maintain_WhileTheInstallerMayRejectTheDaemon_RenamesOnlyAfterwards(bool isAccepted)
     {
         DirectoryInfo backup = Directory.CreateDirectory(_node.Get<InstallProbation>().Backup);
         await _node.SwitchAsync(Two);
-        Paths.Apply("db");
+        Paths.Maintain("db");
         Assert.Equal(["db: 1.0"], Contents());
 
         if (isAccepted)
             backup.Delete();
         else
             _node.Clock.Advance(TimeSpan.FromMinutes(3));
+        Paths.Maintain("db");
+
+        Assert.Equal(["db: 2.0", "db.1.0: 1.0"], Contents());
+    }
+
+    [Fact]
+    public async Task Apply_WhileTheInstallerMayRejectTheDaemon_Renames()
+    {
+        Directory.CreateDirectory(_node.Get<InstallProbation>().Backup);
+        await _node.SwitchAsync(Two);
+
         Paths.Apply("db");
 
         Assert.Equal(["db: 2.0", "db.1.0: 1.0"], Contents());
