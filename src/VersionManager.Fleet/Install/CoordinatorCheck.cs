@@ -11,7 +11,9 @@ internal static class CoordinatorCheck
         if (node.Coordinator.Count == 0)
             return [];
 
-        IReadOnlyList<CoordinatorProbe> probes = await node.InstallClient.ProbeCoordinatorAsync(cancellation).ConfigureAwait(false);
+        IReadOnlyList<CoordinatorProbe> probes = await node
+            .InstallClient.ProbeCoordinatorAsync(cancellation)
+            .ConfigureAwait(false);
         return probes.Select(probe => new NodeCheck(
             node.Name,
             "Coordinator",
