@@ -33,8 +33,6 @@ internal sealed record NodeTool(string Program, string Package, string? RpmPacka
         new("cp", "coreutils", "coreutils", "fills new state folders"),
         new("env", "coreutils", "coreutils", "starts rsync and tar"),
         new("/bin/rm", "coreutils", "coreutils", "deletes folders"),
-        new("/bin/chown", "coreutils", "coreutils", "gives folders to an application's user"),
-        new("/bin/echo", "coreutils", "coreutils", "tests that a guest runs commands"),
         new("/bin/sh", "dash", "bash", "starts the gateway programs of releases"),
         new("linux.uml", "user-mode-linux", null, "runs guests in User-mode Linux (isolation uml)") { Required = false },
     ];

@@ -190,7 +190,7 @@ Describe 'Test-VmNode' -Tag Unit {
 
         $system = 'Kernel', 'Architecture', 'glibc', 'Root', 'Addresses', 'Supervisor'
         $tools = 'libssl', 'libseccomp', 'libnftables', 'runc', 'nft', 'ip', 'rsync', 'ssh-keygen', 'unshare',
-        '/usr/bin/unshare', 'flock', 'tar', 'find', 'cp', 'env', '/bin/rm', '/bin/chown', '/bin/echo', '/bin/sh', 'linux.uml'
+        '/usr/bin/unshare', 'flock', 'tar', 'find', 'cp', 'env', '/bin/rm', '/bin/sh', 'linux.uml'
         $checks.Check | Should -Be ($system + $tools + 'Daemon' + 'Signatures' + 'FleetKey')
         ($checks | Where-Object Check -EQ glibc).Detail | Should -Be (getconf GNU_LIBC_VERSION)
         ($checks | Where-Object Check -EQ libssl).Detail | Should -Exist
