@@ -1,7 +1,7 @@
 # What the scenarios of vmcompose share. The functions use the caller's $machine, whose project is in /root/shop.
 
 Import-Module (Join-Path $PSScriptRoot '../../VersionManager.Testing')
-Import-Module (Get-RepositoryScript 'testbed/VersionManager.Testbed.psd1')
+Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
 Import-Module (Get-RepositoryScript 'compose/VersionManager.Compose.psm1')
 Import-TestedModule
 $password = 'se''cret $x "y'
