@@ -28,7 +28,8 @@ internal sealed class Observer(Session server, StateFolder state)
     public const string BlindSpots = """
         SELECT name FROM performance_schema.setup_consumers WHERE name LIKE '%instrumentation' AND enabled = 'NO'
         UNION ALL SELECT name FROM performance_schema.setup_instruments
-        WHERE name RLIKE '^statement/(sql|sp|abstract)/' AND enabled = 'NO'
+        WHERE enabled = 'NO'
+            AND (name RLIKE '^statement/(sql|abstract)/' OR name LIKE 'statement/sp/%' AND VERSION() LIKE '%MariaDB%')
         """;
 
     // The final copy's own statements must not make the pause compare the catalogs, so they are subtracted.
