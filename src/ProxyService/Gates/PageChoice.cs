@@ -20,18 +20,24 @@ internal sealed partial class PageChoice(ReleaseManifest old, ReleaseManifest ne
 
     private readonly string _hook = string.Join('\n', next.Hooks.Health ?? []);
 
+    /// <summary>Whether the application's guests talk to those of other nodes.</summary>
+    public bool HasPeers { get; init; }
+
     public IEnumerable<PagePort> Ports =>
         (
             from port in ClientPorts(next).IntersectBy(ClientPorts(old).Keys, port => port.Key)
             let isGuess = !SpeaksHttp(port.Value.Port)
-            // A store of another protocol might take the request for a write.
-            where !isGuess || !(old.OwnsData() || next.OwnsData() || next.Clustered || next.Strategy == ReleaseStrategy.Cutover)
+            where !isGuess || MayGuess
             orderby isGuess
             select new PagePort(ClientPorts(old)[port.Key], port.Value, isGuess)
         ).Take(MaxPorts);
 
     /// <summary>A translator means that the versions have different paths.</summary>
     public bool KeepsPaths => next.Gateway?.Translator is null;
+
+    // A store of another protocol might take the request for a write, and a distributed program for a peer's message.
+    private bool MayGuess =>
+        !(old.OwnsData() || next.OwnsData() || next.Strategy == ReleaseStrategy.Cutover || next.Clustered || HasPeers);
 
     /// <summary>The paths that the health hook requests on a port of the new version.</summary>
     public IEnumerable<string> HookPaths(int port) =>

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
+using VersionManager.DataPath;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
@@ -17,7 +18,8 @@ internal sealed class PageWatches(
     HealthTable health,
     SettingStore settings,
     OwnAddress self,
-    GatewayCertificates certificates
+    GatewayCertificates certificates,
+    IRouterUsage router
 )
 {
     /// <summary>Null if a release is not on the node.</summary>
@@ -25,7 +27,10 @@ internal sealed class PageWatches(
     {
         if (store.Find(old)?.Manifest is not { } before || store.Find(next)?.Manifest is not { } after)
             return null;
-        var choice = new PageChoice(before, after);
+        var choice = new PageChoice(before, after)
+        {
+            HasPeers = router.Snapshot().Versions.Any(usage => usage.Application == old.Application && usage.Peers.Count > 0),
+        };
         string[] hosts = choice.Hosts(
             health
                 .All.Where(known => known.Key.Application == old.Application)

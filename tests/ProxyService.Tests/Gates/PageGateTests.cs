@@ -124,6 +124,12 @@ public sealed class PageGateTests
     public void Ports_StoreOfAnUnknownProtocol_GetsNoRequest() =>
         Assert.Empty(new PageChoice(Site, Site with { State = ["/data"] }).Ports);
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void Ports_UnknownProtocol_IsTriedOnlyWithoutPeers(bool hasPeers, int expected) =>
+        Assert.Equal(expected, new PageChoice(Site, Site) { HasPeers = hasPeers }.Ports.Count());
+
     [Fact]
     public void Ports_StoreWhoseHookSpeaksHttp_IsAsked()
     {
