@@ -3,6 +3,7 @@
 # know each other by the secret in the file "cookie".
 set -eu
 export HOME="$VM_STATE" RABBITMQ_USE_LONGNAME=true RABBITMQ_NODENAME="rabbit@$VM_ADDRESS" RABBITMQ_LOGS=- \
+    RABBITMQ_LOG_BASE="$VM_STATE/log" \
     RABBITMQ_MNESIA_BASE="$VM_STATE/mnesia" RABBITMQ_CONFIG_FILE="$VM_STATE/rabbitmq.conf" RABBITMQ_ENABLED_PLUGINS_FILE=/dev/null
 install -m 400 cookie "$HOME/.erlang.cookie"
 {
