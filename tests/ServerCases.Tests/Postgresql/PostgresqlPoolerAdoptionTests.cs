@@ -57,6 +57,7 @@ public sealed class PostgresqlPoolerAdoptionTests(PostgresqlPoolerAdoptionTests.
 
         public async ValueTask InitializeAsync()
         {
+            _application.Settings["ACCEPT_FINDINGS"] = "VersionNotFenced";
             await _application.StartAsync(WithoutRecipe(), Psql.Release("2.0", Servers.DebianPostgresql).Opened());
             Refusal = (await _application.CheckAsync("2.0")).LastLine;
             await Older.SqlAsync(Psql.Include("PostgresqlPooler/adopted.sql"));

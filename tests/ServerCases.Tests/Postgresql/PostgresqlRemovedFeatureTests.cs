@@ -38,8 +38,13 @@ public sealed class PostgresqlRemovedFeatureTests(PostgresqlRemovedFeatureTests.
         story.AssertFinding(name, "DefinitionRejected", name);
 
     [Fact]
-    public void Check_ChangedDefaults_ListsThoseOfClients() =>
-        Assert.DoesNotMatch("krb_server_keyfile|log_checkpoints|DefaultsChange", story["clean"].Require("check").Text);
+    public void Check_ChangedDefaults_ListsThoseOfClients()
+    {
+        string plan = story["clean"].Require("check").Text;
+
+        Assert.Contains("ssl_min_protocol_version", plan);
+        Assert.DoesNotMatch("krb_server_keyfile|log_checkpoints", plan);
+    }
 
     public sealed class Story : PostgresqlStory
     {
@@ -53,7 +58,7 @@ public sealed class PostgresqlRemovedFeatureTests(PostgresqlRemovedFeatureTests.
         protected override async Task PlayAsync()
         {
             Application.Settings["POSTGRES_COPY_METHOD"] = "physical";
-            Application.Settings["ACCEPT_FINDINGS"] = "CodeRunsAsSuperuser:pg_monitor";
+            Application.Settings["ACCEPT_FINDINGS"] = "CodeRunsAsSuperuser:pg_monitor,StoredLexemes";
             await Application.StartWithQuickLoginAsync(
                 Psql.Release("1.0", Servers.FromConda("postgresql=12")),
                 Psql.Release("2.0", Programs.Newer())
