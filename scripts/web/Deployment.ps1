@@ -24,7 +24,10 @@ function Publish-WebRelease {
     param([pscustomobject] $Demo, [psobject] $Release)
     $first, $others = $Demo.VmNodes
     $null = $Release | Publish-AppVersion -Node $first | Wait-AppUpgrade -TimeoutSec $Demo.TimeoutSeconds
-    if ($others) { $null = Sync-AppVersion $Demo.Application $Release.Version -Node $others -Source $first.Name }
+    if ($others) {
+        # nginx's volume has only its host's log, which no client reads.
+        $null = Sync-AppVersion $Demo.Application $Release.Version -Node $others -Source $first.Name -Accept FolderPerHost
+    }
     Wait-FleetVersion -Demo $Demo -Version $Release.Version
     Write-Done -Demo $Demo "Release $($Release.Version) serves on every node"
 }

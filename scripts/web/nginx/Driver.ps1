@@ -5,7 +5,7 @@ function Get-NginxRelease {
     $image = "$Tree-image"
     $null = Invoke-Tool (Join-Path $PSScriptRoot '../../../samples/Nginx/build-image.sh') $image "$Version"
     # The gateway's upstream port is closed to direct clients unless the release names it.
-    @{ Image = $image; Port = 'tcp/8000' }
+    @{ Image = $image; Port = 'tcp/8000'; SharedState = $true }
 }
 
 function Get-NginxOrder {
