@@ -94,7 +94,10 @@ public sealed class DataPathsTests : IAsyncLifetime
     public async Task Maintain_WhileTheInstallerMayRejectTheDaemon_RenamesOnlyAfterwards(bool isAccepted)
     {
         DirectoryInfo backup = Directory.CreateDirectory(_node.Get<InstallProbation>().Backup);
-        await _node.SwitchAsync(Two);
+        // The obstacle keeps the cutover itself from renaming.
+        Fill(Data + ".1.0", "other");
+        await _node.SwitchAsync(Two, AcceptStale);
+        Directory.Delete(Data + ".1.0", recursive: true);
         Paths.Maintain("db");
         Assert.Equal(["db: 1.0"], Contents());
 
@@ -108,12 +111,11 @@ public sealed class DataPathsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Apply_WhileTheInstallerMayRejectTheDaemon_Renames()
+    public async Task Switch_WhileTheInstallerMayRejectTheDaemon_Renames()
     {
         Directory.CreateDirectory(_node.Get<InstallProbation>().Backup);
-        await _node.SwitchAsync(Two);
 
-        Paths.Apply("db");
+        await _node.SwitchAsync(Two);
 
         Assert.Equal(["db: 2.0", "db.1.0: 1.0"], Contents());
     }
