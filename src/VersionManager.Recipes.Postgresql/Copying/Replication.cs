@@ -125,7 +125,8 @@ internal sealed class Replication(ServerPair servers)
     {
         // Without the extension plpgsql, nothing is hidden.
         const string Clear =
-            $"{DatabaseDump.DropGuard} DROP SCHEMA IF EXISTS vmproxy_cutover CASCADE; DROP PUBLICATION IF EXISTS vmproxy_cutover;";
+            $"{DatabaseDump.DropGuard} DROP SCHEMA IF EXISTS vmproxy_cutover CASCADE; "
+            + "DROP PUBLICATION IF EXISTS vmproxy_cutover;";
         string tables = servers.Source.Psql(database.Name).Scripts("export-publication").Run();
         string avoided = CopyDecision.Literal(new CopyDecision(Facts, CopyMethod.Logical).Avoided());
         WithSchemaOptions(servers.Target.Loader(database.Staged()), avoided)
