@@ -201,6 +201,10 @@ public sealed class GuestManager : IAsyncDisposable
     /// <summary>Keeps every guest's log within its limit; call it now and then.</summary>
     public void TrimLogs() => GuestLogs.Trim(Guests, _options.LogLimit, _log);
 
+    /// <summary>Sets a guest's share of processor and disk time, in percent of the default weight.</summary>
+    /// <exception cref="IOException">The kernel refuses it, or the guest has just stopped.</exception>
+    public void SetWeight(Guest guest, int percent) => ControlGroup.SetWeight(ControlGroup.Of(_options, guest.Slot), percent);
+
     /// <summary>Stops watching the guests, which go on; the next daemon takes them over.</summary>
     public ValueTask DisposeAsync() => _supervisor.DisposeAsync();
 

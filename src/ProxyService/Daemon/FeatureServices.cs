@@ -177,6 +177,7 @@ internal static class FeatureServices
             .AddSingleton<FollowLoop>()
             .AddSingleton<CutoverHooks>()
             .AddSingleton<HookServers>()
+            .AddSingleton<CopyPriority>()
             .AddSingleton<CutoverChecks>()
             .AddSingleton<PassedPlans>()
             .AddSingleton<ClientSurvey>()

@@ -180,6 +180,13 @@ internal sealed class GuestHost : IGuestHost
         );
 
     /// <inheritdoc/>
+    public void SetWeight(ReleaseKey key, int percent)
+    {
+        if (_guests.Find(key.Application, key.Version) is { Spec.Shadow: null } guest)
+            _guests.SetWeight(guest, percent);
+    }
+
+    /// <inheritdoc/>
     public (string? Warning, IReadOnlyList<string>? UnsavedFolders) InspectStorage(ReleaseKey key, DateTimeOffset since)
     {
         if (_guests.Find(key.Application, key.Version) is not { State: GuestState.Running } guest)

@@ -113,6 +113,10 @@ internal interface IGuestHost
     /// <exception cref="RefusalException">The guest does not answer.</exception>
     Task EndCommandAsync(ReleaseKey key, string name, TimeSpan grace, CancellationToken cancellation);
 
+    /// <summary>Sets a guest's CPU and I/O weights, in percent of the default. Does nothing without a guest.</summary>
+    /// <exception cref="IOException">The kernel refuses it.</exception>
+    void SetWeight(ReleaseKey key, int percent);
+
     /// <summary>Says which files a guest does not keep or see, although it seems to need them; nulls for none.</summary>
     /// <param name="key">The version.</param>
     /// <param name="since">Files that were written before this do not count.</param>

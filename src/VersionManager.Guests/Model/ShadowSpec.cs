@@ -9,5 +9,8 @@ public sealed record ShadowSpec(IReadOnlyList<string> AllowOutbound)
     /// <summary>A shadow's <c>oom_score_adj</c>: the kernel kills it before any other process.</summary>
     internal const int OomScore = 1000;
 
+    /// <summary>A shadow's CPU and I/O weights, in percent of the default.</summary>
+    internal const int WeightPercent = 10;
+
     internal OutboundRule[] ParseRules() => [.. AllowOutbound.Select(OutboundRule.Parse)];
 }

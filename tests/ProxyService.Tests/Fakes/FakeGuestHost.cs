@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
@@ -206,6 +207,10 @@ internal sealed class FakeGuestHost : IGuestHost
 
     public Task EndCommandAsync(ReleaseKey key, string name, TimeSpan grace, CancellationToken cancellation) =>
         Commands.EndAsync(key, name);
+
+    public ConcurrentDictionary<ReleaseKey, int> Weights { get; } = [];
+
+    public void SetWeight(ReleaseKey key, int percent) => Weights[key] = percent;
 
     public IReadOnlyList<AcceptingGuest> Accepting { get; set; } = [];
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using VersionManager.Guests.Drivers.Namespace;
 
 namespace VersionManager.ProxyService.Tests.Guests;
@@ -66,6 +67,38 @@ public sealed class ControlGroupTests : IDisposable
 
         static int Count(string group) =>
             ControlGroup.Hierarchies("/sys/fs/cgroup").Count(hierarchy => Directory.Exists(hierarchy + group));
+    }
+
+    [Fact]
+    public void SetWeight_ScalesTheKernelsDefaults_AndRestoresThem()
+    {
+        string group = $"/vmproxy-test-{Environment.ProcessId}-weight";
+        ControlGroup.Make(group);
+        try
+        {
+            int[] defaults = Read();
+
+            ControlGroup.SetWeight(group, 25);
+            int[] lowered = Read();
+            ControlGroup.SetWeight(group, 100);
+
+            Assert.NotEmpty(defaults);
+            Assert.Equal(defaults.Select(weight => weight / 4), lowered);
+            Assert.Equal(defaults, Read());
+        }
+        finally
+        {
+            foreach (string hierarchy in ControlGroup.Hierarchies("/sys/fs/cgroup").Where(each => Directory.Exists(each + group)))
+                Directory.Delete(hierarchy + group);
+        }
+
+        int[] Read() =>
+            [
+                .. from hierarchy in ControlGroup.Hierarchies("/sys/fs/cgroup")
+                from name in (string[])["cpu.weight", "cpu.shares"]
+                where File.Exists($"{hierarchy}{group}/{name}")
+                select int.Parse(File.ReadAllText($"{hierarchy}{group}/{name}"), CultureInfo.InvariantCulture),
+            ];
     }
 
     [Fact]

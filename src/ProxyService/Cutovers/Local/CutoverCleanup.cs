@@ -15,6 +15,7 @@ internal sealed class CutoverCleanup(
     TrafficReconciler reconciler,
     CutoverHooks hooks,
     HookServers servers,
+    CopyPriority priority,
     FollowHook follow,
     CutoverEvidence evidence,
     DataPaths dataPaths,
@@ -31,6 +32,7 @@ internal sealed class CutoverCleanup(
     public async Task RunAsync(string application, CutoverResult result, CancellationToken cancellation)
     {
         Cutover cutover = result.Cutover;
+        priority.Restore(new ReleaseKey(application, cutover.To));
         if (result.Failure is { } failure)
             CutoverLog.Aborted(log, cutover.Id, application, failure);
         else

@@ -23,6 +23,7 @@ internal sealed class LocalMember(
     CutoverChecks checks,
     CutoverHooks hooks,
     HookServers servers,
+    CopyPriority priority,
     FollowHook follow,
     CutoverEvidence evidence,
     SharedDecisions decisions,
@@ -174,7 +175,7 @@ internal sealed class LocalMember(
     {
         // The hook of a release without the strategy skips what it has copied, so a pre-copy would hide later updates.
         if (cutover.CopiesData && versions.View.TrafficOf(application).CutoverVersions.ContainsKey(cutover.Newer))
-            await hooks.RunAsync(_newer, cutover, cutover.CopyHook, "precopy", cancellation);
+            await priority.RunAsync(_target, () => hooks.RunAsync(_newer, cutover, cutover.CopyHook, "precopy", cancellation));
         versions.Apply(application, new TrafficEvent.Copied(cutover.Id));
         await servers.StartAsync(application, cutover, cancellation);
         await WaitForSourceAsync(cancellation);

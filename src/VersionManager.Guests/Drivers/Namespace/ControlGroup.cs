@@ -11,6 +11,16 @@ internal static class ControlGroup
     private const string Mounts = "/sys/fs/cgroup";
     private static readonly TimeSpan RemoveTimeout = TimeSpan.FromSeconds(5);
 
+    private static readonly (string File, int Weight)[] DefaultWeights =
+    [
+        ("cpu.weight", 100),
+        ("cpu.shares", 1024),
+        ("io.weight", 100),
+        ("io.bfq.weight", 100),
+        ("blkio.weight", 500),
+        ("blkio.bfq.weight", 100),
+    ];
+
     /// <summary>The path of a guest's group. All nodes of a machine share the tree, so the node's id is in the path.</summary>
     public static string Of(GuestOptions options, int slot) =>
         string.Create(CultureInfo.InvariantCulture, $"/vmproxy-{options.NodeId}/{slot}");
@@ -57,12 +67,16 @@ internal static class ControlGroup
         }
     }
 
-    /// <summary>Gives a group a low share of disk time, if the kernel has I/O weights. runc would fail without them.</summary>
-    public static void LowerIoWeight(string path)
+    /// <summary>Sets a group's CPU and I/O weights, where the kernel has them. runc would fail without them.</summary>
+    /// <param name="path">The group.</param>
+    /// <param name="percent">Of the default weight, from 2 to 100.</param>
+    public static void SetWeight(string path, int percent)
     {
-        string[] names = ["io.weight", "io.bfq.weight", "blkio.weight", "blkio.bfq.weight"];
-        foreach (string file in Folders(path).SelectMany(folder => names.Select(name => $"{folder}/{name}")).Where(File.Exists))
-            File.WriteAllText(file, "10");
+        foreach (string folder in Folders(path))
+        {
+            foreach ((string name, int weight) in DefaultWeights.Where(each => File.Exists($"{folder}/{each.File}")))
+                File.WriteAllText($"{folder}/{name}", (weight * percent / 100).ToString(CultureInfo.InvariantCulture));
+        }
     }
 
     /// <summary>Whether the kernel has killed a process of a group for lack of memory.</summary>

@@ -97,7 +97,7 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
         if (!result.Succeeded)
             throw new GuestException(ProblemCode.GuestFailed, "runc did not start the guest: " + Why(result, runcLog));
         if (guest.Spec.Shadow is not null)
-            ControlGroup.LowerIoWeight(ControlGroup.Of(options, guest.Slot));
+            ControlGroup.SetWeight(ControlGroup.Of(options, guest.Slot), ShadowSpec.WeightPercent);
         int pid = int.Parse(await File.ReadAllTextAsync(pidFile, cancellation), CultureInfo.InvariantCulture);
         return NodeProcess.Find(pid)
             ?? throw new GuestException(

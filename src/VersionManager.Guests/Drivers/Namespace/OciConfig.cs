@@ -57,7 +57,7 @@ internal sealed record OciDevice(bool Allow, string? Type, long? Major, long? Mi
 
 internal sealed record OciMemory(long Limit);
 
-internal sealed record OciCpu(long Quota, long Period, long? Shares);
+internal sealed record OciCpu(long Quota, long Period);
 
 internal sealed record OciPids(long Limit);
 

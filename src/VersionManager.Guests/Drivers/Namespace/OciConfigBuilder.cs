@@ -11,9 +11,6 @@ internal static class OciConfigBuilder
 {
     private const long CpuPeriodMicroseconds = 100_000;
 
-    // Other guests have 1024.
-    private const long ShadowCpuShares = 64;
-
     // What container engines commonly leave to root in a container: it may switch users and bind low ports, not reconfigure its
     // host.
     private static readonly string[] Capabilities =
@@ -89,11 +86,7 @@ internal static class OciConfigBuilder
                     [new OciDevice(false, null, null, null, "rwm")],
                     memory is { } limit ? new OciMemory(limit) : null,
                     guest.Spec.Manifest.Cpus is { } cpus
-                        ? new OciCpu(
-                            (long)Math.Round(cpus * CpuPeriodMicroseconds),
-                            CpuPeriodMicroseconds,
-                            isShadow ? ShadowCpuShares : null
-                        )
+                        ? new OciCpu((long)Math.Round(cpus * CpuPeriodMicroseconds), CpuPeriodMicroseconds)
                         : null,
                     new OciPids(guest.Folders.Options.Processes / (isShadow ? 2 : 1))
                 ),
