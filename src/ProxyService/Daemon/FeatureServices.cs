@@ -277,6 +277,8 @@ internal static class FeatureServices
             .AddWith<HostService>(parts.Network.Address)
             .AddWith<ExportedUnit>(parts.Network.Address)
             .AddSingleton<ExportedState>()
+            .AddSingleton<ReplicaFolders>()
+            .AddSingleton<ReplicaCleanup>()
             .AddSingleton<DataDisk>()
             .AddSingleton<HandoverGuest>()
             .AddSingleton<RestartDrain>()

@@ -23,6 +23,8 @@ internal sealed class ExportSteps(
     ExportSocketHold sockets,
     FolderGrants folders,
     ExportedState state,
+    ReplicaFolders replicas,
+    ReplicaCleanup cleanup,
     PortRegistry ports,
     ReleaseStore store,
     VersionTable versions,
@@ -47,6 +49,13 @@ internal sealed class ExportSteps(
         if (record.Plan.WritesUnit == true)
             await unit.WriteAsync(record.Key, cancellation);
         await script.RunAsync(record, "prepare-export", cancellation);
+        if (record.Replicates)
+        {
+            await script.RunAsync(record, "adopt", cancellation);
+            replicas.BeginExport(record);
+            await service.StartReplicaAsync(record, cancellation);
+            await script.RunAsync(record, "replicate-export", cancellation);
+        }
         await guest.EnterAsync(record, HandoverStage.Watched, cancellation);
     }
 
@@ -57,16 +66,17 @@ internal sealed class ExportSteps(
         sockets.Begin(record);
         await guest.EnterAsync(record, HandoverStage.Held, cancellation);
         await gateway.StopAsync(record, cancellation);
-        await guest.StopAsync(
-            record.Key,
-            afterExit: async () =>
-            {
-                await script.RunAsync(record, "adopt", cancellation);
-                await service.StartEarlyAsync(record, cancellation);
-            },
-            cancellation
-        );
+        if (record.Replicates)
+            await script.RunAsync(record, "hand-over-export", cancellation);
+        else
+            await guest.StopAsync(record.Key, afterExit: StartServiceAsync, cancellation);
         _isStarted = true;
+
+        async Task StartServiceAsync()
+        {
+            await script.RunAsync(record, "adopt", cancellation);
+            await service.StartEarlyAsync(record, cancellation);
+        }
     }
 
     /// <inheritdoc/>
@@ -88,6 +98,13 @@ internal sealed class ExportSteps(
         if (store.Find(record.Key) is null)
             return;
         await service.StartEarlyAsync(record, cancellation);
+        if (record.Replicates)
+        {
+            await script.TryRunAsync(record, "retire-export", cancellation);
+            await guest.StopAsync(record.Key, cancellation);
+            replicas.CompleteExport(record);
+            await cleanup.RunAsync(record, cancellation);
+        }
         string application = record.Key.Application;
         foreach (Version version in versions.View.FactsOf(application).Wanted.Order())
         {
@@ -124,6 +141,11 @@ internal sealed class ExportSteps(
         await standIns.RemoveAsync(record.Key.Application, cancellation);
         // The unit stays blocked, because it is configured for the guest's data.
         await service.BlockAsync(record, cancellation);
+        if (record.Replicates)
+        {
+            await service.KillReplicaAsync(record, cancellation);
+            replicas.RevertExport(record);
+        }
         if (record.HasPaused)
         {
             await gateway.StopAsync(record, cancellation);
@@ -138,6 +160,8 @@ internal sealed class ExportSteps(
         if (record.HasPaused)
             _ = await gateway.StartAsync(record, cancellation);
         await gateway.ReleaseAsync(record, toHost: false, cancellation);
+        if (record.Replicates)
+            await cleanup.RunAsync(record, cancellation);
         if (record.Plan.WritesUnit != true)
             return;
         ExportedUnit.Delete(record.Key);

@@ -97,11 +97,20 @@ internal sealed class HandoverGuest(
     /// <summary>Starts the application in the booted guest, and waits until it is healthy.</summary>
     public async Task StartAsync(HandoverRecord record, CancellationToken cancellation)
     {
-        UpgradeContext context = ContextOf(record);
-        await steps.StartAsync(context, cancellation);
+        await LaunchAsync(record, cancellation);
+        await RegisterAsync(record, cancellation);
+    }
+
+    /// <summary>Starts the application in the booted guest, where no client reaches it yet.</summary>
+    public Task LaunchAsync(HandoverRecord record, CancellationToken cancellation) =>
+        steps.StartAsync(ContextOf(record), cancellation);
+
+    /// <summary>Waits until the application is healthy, and announces its version.</summary>
+    public async Task RegisterAsync(HandoverRecord record, CancellationToken cancellation)
+    {
         try
         {
-            await register.RunAsync(context, cancellation);
+            await register.RunAsync(ContextOf(record), cancellation);
         }
         catch (RefusalException)
         {
@@ -115,7 +124,8 @@ internal sealed class HandoverGuest(
     {
         Release release = store.Require(record.Key);
         TimeSpan[] limits = [options.StopTimeout(release), 2 * TimeoutOf(record, release)];
-        return StopAsync(record.Key, limits.Min(), cancellation);
+        // A replica has nothing to save.
+        return StopAsync(record.Key, record.Replicates ? TimeSpan.Zero : limits.Min(), cancellation);
     }
 
     /// <summary>Waits for the version's activate or deactivate hook.</summary>

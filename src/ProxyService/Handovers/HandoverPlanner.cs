@@ -281,8 +281,12 @@ internal sealed class HandoverPlanner(
         {
             var key = new ReleaseKey(application, plan.Version!);
             plan = await comparison.PlanExportAsync(key, request with { Plan = plan }, cancellation);
-            return state.Plan(key, WarnOfGateway(application, plan));
+            plan = state.Plan(key, WarnOfGateway(application, plan));
         }
+        if ((request.Kind == HandoverKind.Import ? plan.ImportSparePort : plan.ExportSparePort) is not null)
+            ReplicaFolders.RequireFree(plan is { Unit: not null, State: [{ } path] } ? path : throw Invalid("'state' is wrong."));
+        if (request.Kind == HandoverKind.Export)
+            return plan;
         // A switch renames the folder, and the next boot would mount that file system into another version's.
         if (ImportedData.Of(default, plan) is { Kind: not ServerKind.Postgresql } data && FindMountIn(data.Paths) is { } mount)
             throw Blocked($"A file system is mounted at {mount}, inside the server's data folder.", "Mount it elsewhere first.");

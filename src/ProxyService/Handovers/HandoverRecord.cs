@@ -32,6 +32,10 @@ internal sealed record HandoverRecord(
     [JsonIgnore]
     public bool IsOpen => Info.State is HandoverStatus.Running or HandoverStatus.Reverting;
 
+    /// <summary>Whether the next process starts as a replica, in a folder of its own, while the previous one serves.</summary>
+    [JsonIgnore]
+    public bool Replicates => (Info.Kind == HandoverKind.Import ? Plan.ImportSparePort : Plan.ExportSparePort) is not null;
+
     /// <summary>A request with only those parts of its plan that the steps need.</summary>
     /// <remarks>A null in a list would count as damage to the file, so a folder that does not move gets an empty path.</remarks>
     public static HandoverRequest Storable(HandoverRequest request) =>

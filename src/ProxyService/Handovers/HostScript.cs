@@ -90,6 +90,8 @@ internal sealed class HostScript(
             ["VM_ADVERTISED_ADDRESS"] = self.Value,
             ["VM_VERSION"] = request.Version?.ToString(),
             ["VM_HOST_LISTENERS"] = paths.IsSupported ? "1" : null,
+            ["VM_REPLICATED_HANDOVERS"] = paths.IsSupported ? "1" : null,
+            ["VM_GUEST_PID"] = request.Version is { } version ? $"{guests.All.Of(new(application, version))?.Pid}" : null,
             ["VM_DISK"] = grants
                 .All.FirstOrDefault(grant => grant.Kind == FolderKind.Disk && grant.Application == application)
                 ?.HostPath,
@@ -120,7 +122,6 @@ internal sealed class HostScript(
             );
             foreach ((string name, string value) in comparison.VariablesOf(release.Key))
                 own[$"VM_CARRIED_{name}"] = value;
-            own["VM_GUEST_PID"] = $"{guests.All.Of(release.Key)?.Pid}";
         }
         // Later ones override earlier ones.
         IReadOnlyDictionary<string, string>?[] variables =

@@ -114,6 +114,14 @@ internal sealed class HostService(
             );
     }
 
+    /// <summary>Starts the unit of a replica, which does not have the service's port yet.</summary>
+    public Task StartReplicaAsync(HandoverRecord record, CancellationToken cancellation) =>
+        units.StartAsync(record.Info.Application, record.Plan.Unit!, TimeoutOf(record), cancellation);
+
+    /// <summary>Stops the unit of a replica at once. It has had no client, and clients would wait while it saves.</summary>
+    public Task KillReplicaAsync(HandoverRecord record, CancellationToken cancellation) =>
+        units.KillAsync(record.Info.Application, record.Plan.Unit!, cancellation);
+
     /// <summary>Starts the service unless it runs, and waits until it accepts clients.</summary>
     /// <exception cref="RefusalException">It does not.</exception>
     public async Task StartAsync(HandoverRecord record, CancellationToken cancellation)

@@ -19,6 +19,9 @@ internal sealed class ImportSteps(
     HostService service,
     StandInUnits units,
     HostScript script,
+    ServiceWatch watch,
+    ReplicaFolders replicas,
+    ReplicaCleanup cleanup,
     SocketHold sockets,
     AddressFilters filters,
     HostListeners listeners,
@@ -56,7 +59,10 @@ internal sealed class ImportSteps(
             HostPaths.RequireTrustedLinks(grant);
             folders.Grant(record.Key.Application, grant);
         }
-        await guest.BootAsync(record, cancellation);
+        if (record.Replicates)
+            await StartReplicaAsync(record, cancellation);
+        else
+            await guest.BootAsync(record, cancellation);
         if (
             await sockets.IsPossibleAsync(
                 record.Key.Application,
@@ -71,8 +77,12 @@ internal sealed class ImportSteps(
         // A connection that outlasts the grace period belongs to a pool, and the pause does not wait for it.
         // One that is still queued has the inode 0.
         _pooled = service.Connections(record.Key, _heldSockets).Except(["0"]).ToHashSet();
-        if (_pooled.Count > 0)
-            await Task.Delay(HandoverGuest.ConnectionGrace, clock, cancellation);
+        await Polling.TryWaitAsync(
+            () => Task.FromResult(!service.Connections(record.Key, _heldSockets).Overlaps(_pooled)),
+            HandoverGuest.ConnectionGrace,
+            clock,
+            cancellation
+        );
     }
 
     /// <inheritdoc/>
@@ -92,10 +102,19 @@ internal sealed class ImportSteps(
             clock,
             cancellation
         );
-        await service.StopAsync(record, mayBeStopped: false, cancellation);
-        if (_heldSockets is not [])
-            sockets.AfterStop(key.Application);
-        await guest.StartAsync(record, cancellation);
+        if (record.Replicates)
+        {
+            await watch.AdmitAsync(record.Plan.ImportSparePort!.Value, taken[0].Port);
+            await script.RunAsync(record, "hand-over", cancellation);
+        }
+        else
+        {
+            await service.StopAsync(record, mayBeStopped: false, cancellation);
+            if (_heldSockets is not [])
+                sockets.AfterStop(key.Application);
+            await guest.LaunchAsync(record, cancellation);
+        }
+        await guest.RegisterAsync(record, cancellation);
         versions.Apply(key.Application, new TrafficEvent.Imported(key.Version));
         await guest.WaitForRoleAsync(key, cancellation);
         if (await gateway.StartAsync(record, cancellation) is { } fault)
@@ -105,6 +124,9 @@ internal sealed class ImportSteps(
     /// <inheritdoc/>
     public async Task ReleaseAsync(HandoverRecord record, CancellationToken cancellation)
     {
+        // The unit restarts a server that has crashed, which then takes the port again.
+        if (record.Replicates && service.FindListener(store.Require(record.Key).Manifest.Ports) is not null)
+            await CompleteReplicationAsync(record, cancellation);
         await guest.EnterAsync(record, HandoverStage.Open, cancellation);
         // After a reboot, the gateway is still starting.
         _ = await gateway.StartAsync(record, cancellation);
@@ -113,8 +135,15 @@ internal sealed class ImportSteps(
     }
 
     /// <inheritdoc/>
-    public Task FinishAsync(HandoverRecord record, CancellationToken cancellation) =>
-        units.ApplyAsync(record.Key.Application, record.Plan, cancellation);
+    public async Task FinishAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        if (record.Replicates)
+        {
+            await CompleteReplicationAsync(record, cancellation);
+            await cleanup.RunAsync(record, cancellation);
+        }
+        await units.ApplyAsync(record.Key.Application, record.Plan, cancellation);
+    }
 
     /// <inheritdoc/>
     public async Task RevertAsync(HandoverRecord record, CancellationToken cancellation)
@@ -146,11 +175,35 @@ internal sealed class ImportSteps(
         // A unit need not restart a server that has crashed meanwhile.
         await service.StartAsync(record, cancellation);
         await service.UnblockAsync(record, cancellation);
+        if (record.Replicates)
+        {
+            replicas.RevertImport(record);
+            await cleanup.RunAsync(record, cancellation);
+        }
         foreach (FolderGrant grant in record.Granted ?? [])
             folders.Revoke(key.Application, grant);
         // The operator may take one of them out of the service's configuration before the next attempt.
         foreach (string name in settings.EnvironmentOf(key.Application).Keys.Intersect(record.AddedSettings ?? []))
             settings.Remove(key.Application, name);
+    }
+
+    private async Task StartReplicaAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        replicas.BeginImport(record);
+        await script.RunAsync(record, "prepare-replica", cancellation);
+        await guest.BootAsync(record, cancellation);
+        await guest.LaunchAsync(record, cancellation);
+        await script.RunAsync(record, "replicate", cancellation);
+    }
+
+    // Afterwards the unit stands in for the guest, and must not be stopped again.
+    private async Task CompleteReplicationAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        if (!replicas.IsImportPending(record))
+            return;
+        await script.TryRunAsync(record, "retire", cancellation);
+        await service.StopAsync(record, mayBeStopped: true, cancellation);
+        folders.RenameUnlessStarting(record.Key.Application, () => replicas.CompleteImport(record));
     }
 
     // A service that still runs may be reachable only at its held ports, so the script must wait.

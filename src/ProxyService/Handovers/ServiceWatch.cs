@@ -12,6 +12,9 @@ internal sealed class ServiceWatch(HostShell shell, HandoverTable table, ToolRun
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(400),
         Long = TimeSpan.FromSeconds(15);
 
+    /// <summary>Lets a connection between two local ports pass the hold at once, for the next seconds.</summary>
+    public Task AdmitAsync(int from, int to) => tools.Nft.RunAsync(HoldScript.Admit([(from, to)]));
+
     /// <param name="record">The handover.</param>
     /// <param name="units">The service's units.</param>
     /// <param name="ports">The service's TCP ports.</param>

@@ -84,6 +84,16 @@ internal sealed class SystemdUnits(HostShell shell)
         await StopAsync(application, unit, cancellation);
     }
 
+    /// <summary>Stops a unit with SIGKILL. The queued stop keeps systemd from restarting it.</summary>
+    public async Task KillAsync(string application, string unit, CancellationToken cancellation)
+    {
+        const string Kill = """
+            systemctl stop --no-block --job-mode=ignore-dependencies "$0"; systemctl kill --signal=KILL "$0"
+            systemctl stop --job-mode=ignore-dependencies "$0"; systemctl reset-failed "$0" || :
+            """;
+        await shell.RunAsync(application, ["sh", "-c", Kill, unit], cancellation);
+    }
+
     /// <summary>Queues the unit's start.</summary>
     public Task BeginStartAsync(string application, string unit, CancellationToken cancellation)
     {

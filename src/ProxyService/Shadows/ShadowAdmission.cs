@@ -1,8 +1,8 @@
-using System.Globalization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
+using VersionManager.Kernel.Processes;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.ShadowRecords;
@@ -153,16 +153,7 @@ internal sealed class ShadowAdmission(
         : manifest.Isolation == Isolation.Uml ? 1
         : request.Cpus ?? Math.Min(manifest.Cpus ?? double.MaxValue, Environment.ProcessorCount / 2.0);
 
-    private static long DefaultMemory() => Math.Max(64, (AvailableMemory() / 2) >> 20) << 20;
-
-    // MemAvailable:   23766000 kB
-    private static long AvailableMemory() =>
-        long.Parse(
-            File.ReadLines("/proc/meminfo")
-                .First(line => line.StartsWith("MemAvailable:", StringComparison.Ordinal))
-                .Split(' ', StringSplitOptions.RemoveEmptyEntries)[1],
-            CultureInfo.InvariantCulture
-        ) << 10;
+    private static long DefaultMemory() => Math.Max(64, (MemoryStatus.AvailableBytes() / 2) >> 20) << 20;
 
     private static RefusalException Invalid(string title) => new(ProblemCode.InvalidRequest, title);
 }

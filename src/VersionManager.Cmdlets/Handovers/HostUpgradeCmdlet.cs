@@ -32,8 +32,8 @@ public abstract class HostUpgradeCmdlet : NodeActionCmdlet
     [Parameter]
     public SwitchParameter KeepRollback { get; set; }
 
-    /// <summary>How long the switch may pause clients: seconds, a TimeSpan, or text such as '500ms'. The default is 5 s for a
-    /// database, 10 s in Compose, and 60 s for a service.</summary>
+    /// <summary>How long the switch may pause clients: seconds, a TimeSpan, or text such as '500ms'. The default is 5 s for
+    /// PostgreSQL and MySQL, 10 s for Redis and in Compose, 15 s for etcd, and 60 s for a service.</summary>
     [Parameter]
     [PauseTransformation]
     public TimeSpan? MaxPause { get; set; }

@@ -42,6 +42,9 @@ public sealed record DatabaseUpgradePlan(
     /// <summary>The ids of the import's findings that the upgrade deals with, or that end with it.</summary>
     public IReadOnlyList<string>? Resolved { get; init; }
 
+    /// <summary>Whether the import and the export each start a replica, instead of restarting the server.</summary>
+    public bool HandsOverByReplication { get; init; }
+
     /// <summary>Null if the server has no method but replication.</summary>
     public RestartPlan? Restart { get; init; }
 

@@ -86,7 +86,7 @@ public sealed partial record HostPlan
     [JsonIgnore]
     public int? Replicas
     {
-        get => int.TryParse(Get("IMPORT_REPLICAS"), CultureInfo.InvariantCulture, out int count) ? count : null;
+        get => GetNumber("IMPORT_REPLICAS");
         init => Variables = Set("IMPORT_REPLICAS", value?.ToString(CultureInfo.InvariantCulture));
     }
 
@@ -120,6 +120,38 @@ public sealed partial record HostPlan
     {
         get => Get("EXPORT_SOCKET_HOLD") == "hidden";
         init => Variables = Set("EXPORT_SOCKET_HOLD", value ? "hidden" : null);
+    }
+
+    /// <summary>In an import by replication, the host's server moves to this port; null for a restart.</summary>
+    [JsonIgnore]
+    public int? ImportSparePort
+    {
+        get => GetNumber("IMPORT_SPARE_PORT");
+        init => Variables = Set("IMPORT_SPARE_PORT", value?.ToString(CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Of an export by replication, the port of the host's server until the pause; null for a restart.</summary>
+    [JsonIgnore]
+    public int? ExportSparePort
+    {
+        get => GetNumber("EXPORT_SPARE_PORT");
+        init => Variables = Set("EXPORT_SPARE_PORT", value?.ToString(CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>How long the restart in an import or export is expected to take, if that grows with the data.</summary>
+    [JsonIgnore]
+    public int? RestartSeconds
+    {
+        get => GetNumber("IMPORT_RESTART_SECONDS");
+        init => Variables = Set("IMPORT_RESTART_SECONDS", value?.ToString(CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Why that restart is needed, to follow "because".</summary>
+    [JsonIgnore]
+    public string? RestartReason
+    {
+        get => Get("IMPORT_RESTART_REASON");
+        init => Variables = Set("IMPORT_RESTART_REASON", value);
     }
 
     /// <summary>The data folder after an export.</summary>
@@ -212,6 +244,14 @@ public sealed partial record HostPlan
             return Get("ORIGIN_PROGRAMS") is null ? ServerKind.Redis : ServerKind.Mysql;
         }
     }
+
+    /// <summary>In a handover by replication, the folder of the next server while it does not have the data path.</summary>
+    public static string IncomingFolder(string data) => $"{data}.incoming";
+
+    /// <summary>Likewise, that of the previous server.</summary>
+    public static string ReplacedFolder(string data) => $"{data}.replaced";
+
+    private int? GetNumber(string name) => int.TryParse(Get(name), CultureInfo.InvariantCulture, out int number) ? number : null;
 
     private string? Get(string name) => Variables?.GetValueOrDefault(name) is [_, ..] value ? value : null;
 

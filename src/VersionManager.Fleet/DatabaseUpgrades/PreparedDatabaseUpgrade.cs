@@ -111,6 +111,7 @@ internal sealed record PreparedDatabaseUpgrade(UpgradeGoal Goal, UpgradeHost[] H
         string wanted = plan.NameOf(Wanted);
         string programs = plan.Suite is null ? plan.ToPrograms : $"the packages of {plan.Suite}, beside the host's";
         string pauses = Hosts.Length == 1 ? "a pause" : "a pause on one host at a time";
+        string move = plan.HandsOverByReplication ? "Move" : "Restart";
         string packages = string.Join(", ", Hosts.SelectMany(host => host.Packages).Distinct());
         return step switch
         {
@@ -118,7 +119,7 @@ internal sealed record PreparedDatabaseUpgrade(UpgradeGoal Goal, UpgradeHost[] H
             UpgradeStep.InstallDaemon => $"Install a temporary daemon{(Hosts.Length == 1 ? ", which opens no port" : "")}.",
             UpgradeStep.JoinFleet => "Open the daemons' port 7077, with a new key that admits only these hosts.",
             UpgradeStep.Import => (packages == "" ? "" : $"Install these packages, which stay: {packages}. ")
-                + $"Restart {plan.Unit ?? "the server"} under the daemon ({pauses}).",
+                + $"{move} {plan.Unit ?? "the server"} under the daemon ({pauses}).",
             UpgradeStep.Trial => $"Try {wanted} on a copy of the data, without clients, and measure the pause. "
                 + "The service is suspended while the last changes are copied.",
             UpgradeStep.Start when plan.Service is { } job => job.UsesHooks
@@ -135,9 +136,12 @@ internal sealed record PreparedDatabaseUpgrade(UpgradeGoal Goal, UpgradeHost[] H
             UpgradeStep.Start => $"Start {wanted} from {(Wanted == plan.FromRelease ? plan.FromPrograms : programs)}.",
             UpgradeStep.Switch => $"Copy and verify the data while clients work, then move them to {wanted} (a pause).",
             UpgradeStep.StopOld when plan.Service is not null => null,
+            UpgradeStep.StopOld when !StaysManaged => $"Stop {plan.From}, which frees its memory.",
             UpgradeStep.StopOld => $"Stop {plan.From}. You can go back to it until you upgrade the host.",
             UpgradeStep.Discard => $"Delete the copy of {plan.NameOf(plan.ToRelease)}.",
-            UpgradeStep.Export => $"Restart {wanted} as a service of the host ({pauses}).",
+            UpgradeStep.Export => plan.HandsOverByReplication
+                ? $"Move {wanted} to a service of the host ({pauses})."
+                : $"Restart {wanted} as a service of the host ({pauses}).",
             UpgradeStep.RemoveDaemon => "Remove the temporary daemon. Socket connections that have just waited are closed again.",
             _ => null,
         };

@@ -85,6 +85,7 @@ internal sealed class RecipeSurvey(UpgradeHost host, UpgradeGoal goal, FleetWork
             ("VM_KEEP_ROLLBACK", goal.KeepRollback ? "1" : null),
             ("VM_MAX_PAUSE_MS", $"{(long?)goal.MaxPause?.TotalMilliseconds}"),
             ("VM_HOST_LISTENERS", "1"),
+            ("VM_REPLICATED_HANDOVERS", "1"),
             .. new HostPlan { Replicas = replicas }.Variables?.Select(each => (each.Key, (string?)each.Value)) ?? [],
         ];
     }

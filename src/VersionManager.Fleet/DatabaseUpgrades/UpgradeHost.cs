@@ -45,7 +45,9 @@ internal sealed record UpgradeHost(VmNode Node, NodeFacts Facts, HostState State
         bool needsKey =
             host.State.Daemon == DaemonState.Permanent && (node.RequiresSignature | node.RequiresSignedRecords) == true;
         if (needsKey && goal.SigningKey is null)
-            throw host.Refuse("its daemon requires signatures. Give the key with -SigningKey.");
+            throw host.Refuse(
+                "its daemon requires signatures. Give the key with -SigningKey, such as a deployment's ~/.ssh/vm-publisher."
+            );
         return host;
     }
 

@@ -30,7 +30,7 @@ internal enum UpgradeStep
     /// <summary>Checks that a service's clients have come back.</summary>
     Watch,
 
-    /// <summary>Stops the imported version, whose programs the host's upgrade will replace. It can be started again.</summary>
+    /// <summary>Stops the imported version, whose programs or memory are needed. It can be started again.</summary>
     StopOld,
 
     /// <summary>Deletes the copy, because the imported version has the clients and all writes.</summary>
@@ -71,6 +71,7 @@ internal static class UpgradePlanner
         return
         [
             .. switching,
+            .. When(plan.HandsOverByReplication, UpgradeStep.StopOld),
             UpgradeStep.Export,
             UpgradeStep.CleanUp,
             .. When(hosts.Any(host => IsUnused(host, null)), UpgradeStep.RemoveDaemon),
@@ -100,17 +101,15 @@ internal static class UpgradePlanner
         ];
         if (keepRollback && !all.Any(each => each.IsExported))
             return switching;
+        bool hasOld = managed.Any(each => each.StateOf(plan.FromRelease) != AppVersionState.Available);
         if (isForward && plan.Suite is { } suite && hosts.Any(host => host.Suite != suite))
-            return
-            [
-                .. switching,
-                .. When(managed.Any(each => each.StateOf(plan.FromRelease) != AppVersionState.Available), UpgradeStep.StopOld),
-            ];
+            return [.. switching, .. When(hasOld, UpgradeStep.StopOld)];
         bool hasCopy = managed.Any(each => each.StateOf(plan.ToRelease) is not (null or AppVersionState.Obsolete));
         return
         [
             .. switching,
             .. When(!isForward && hasCopy, UpgradeStep.Discard),
+            .. When(isForward && hasOld && plan.HandsOverByReplication, UpgradeStep.StopOld),
             UpgradeStep.Export,
             .. Remove(hosts, application),
         ];

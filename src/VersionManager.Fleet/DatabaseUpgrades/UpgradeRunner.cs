@@ -328,6 +328,9 @@ internal sealed class UpgradeRunner(PreparedDatabaseUpgrade prepared, FleetWork 
             .ConfigureAwait(false);
         if (plans.FirstOrDefault(plan => plan.Request.Version != prepared.Wanted) is { } other)
             throw NodeErrorKind.HandoverFailed.At(other.Node.Name, $"another command has switched to {other.Request.Version}.");
+        // Going back has no alternative.
+        foreach (PlannedHandover plan in prepared.Wanted == Plan.FromRelease ? [] : plans)
+            RestartLimit.RequireShortHandover(_goal, hosts.First(host => host.Node == plan.Node), plan.Plan, "it stays managed.");
         foreach (PlannedHandover export in await ReplicaSet.ArrangeAsync(plans).ConfigureAwait(false))
         {
             foreach (string warning in (export.Plan.Warnings ?? []).Where(_summary.IsNews))

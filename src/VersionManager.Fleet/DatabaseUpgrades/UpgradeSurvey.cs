@@ -177,7 +177,7 @@ internal sealed class UpgradeSurvey(UpgradeGoal goal, FleetWork work)
     // The host may have changed since the switch, so the operator sees the export's findings before confirming it.
     private async Task<PreparedDatabaseUpgrade> CheckExportAsync(PreparedDatabaseUpgrade plan)
     {
-        if (plan.Steps is not [UpgradeStep.Export, ..])
+        if (plan.Steps is not ([UpgradeStep.Export, ..] or [UpgradeStep.StopOld, UpgradeStep.Export, ..]))
             return plan;
         return plan with { Hosts = await Task.WhenAll(plan.Hosts.Select(CheckAsync)).ConfigureAwait(false) };
 

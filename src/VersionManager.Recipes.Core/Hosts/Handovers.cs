@@ -16,6 +16,9 @@ public interface IImport
 
     /// <summary>What a revert needs after it has undone those steps. It runs before the server's start, and after it.</summary>
     IEnumerable<Step> Recover() => [];
+
+    /// <summary>Only for a plan with <see cref="HostPlan.ImportSparePort"/>.</summary>
+    IReplicatedHandover? Replication => null;
 }
 
 /// <summary>A recipe's part of an export. Each phase is a process of its own, with the rights of the release's user.</summary>
@@ -35,6 +38,31 @@ public interface IExport
 
     /// <summary>The steps after the clients are released. They are never undone.</summary>
     IEnumerable<Step> Finish();
+
+    /// <summary>Only for a plan with <see cref="HostPlan.ExportSparePort"/>.</summary>
+    IReplicatedHandover? Replication => null;
+}
+
+/// <summary>The further phases of an import or export whose next server starts as a replica of the previous one.</summary>
+public interface IReplicatedHandover
+{
+    /// <summary>The data path, which the next server gets.</summary>
+    string Data { get; }
+
+    /// <summary>Fills the empty folder of an import's guest, before that starts.</summary>
+    void PrepareReplica();
+
+    /// <summary>Returns when the next server has all data, and follows the changes.</summary>
+    void Replicate();
+
+    /// <summary>In the pause: ends the previous server's writes, promotes the next one, and frees or takes the port.</summary>
+    void HandOver();
+
+    /// <summary>After the commit: lets the previous server stop without saving.</summary>
+    void Retire();
+
+    /// <summary>Deletes the files of a stopped server: the previous one after a commit, or the next one after a revert.</summary>
+    void Discard(string folder, bool isNext);
 }
 
 /// <summary>A recipe's part of the plan of Invoke-DatabaseUpgrade. It has the rights of the server's account.</summary>

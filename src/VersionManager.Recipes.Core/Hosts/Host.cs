@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts.Findings;
 using VersionManager.Kernel.Files;
+using VersionManager.Kernel.Processes;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 
@@ -79,6 +80,10 @@ public static class Host
         }
         return FileSystemCalls.Resolve(path) == path;
     }
+
+    public static bool EnforcesSelinux => Files.ReadOrEmpty("/sys/fs/selinux/enforce") is ['1', ..];
+
+    public static long AvailableMemory => MemoryStatus.AvailableBytes();
 
     public static string MountOf(string path) =>
         Identity.AsRoot(() => Run("findmnt", "--noheadings", "--output", "TARGET", "--target", path)).Split('\n')[^1];

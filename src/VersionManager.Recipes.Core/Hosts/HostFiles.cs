@@ -23,6 +23,8 @@ public static partial class HostFiles
 
     public static bool IsFolder(string? path) => Status(path) is { IsFolder: true };
 
+    public static bool IsOwn(string path) => Status(path)?.User == Identity.User;
+
     public static bool IsSame(string first, string second) => Status(first)?.IsSame(Status(second)) == true;
 
     public static string? LinkTarget(string path) => new FileInfo(HostPath.Reach(HostPath.Normalize(path))).LinkTarget;

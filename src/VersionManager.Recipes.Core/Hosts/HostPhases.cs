@@ -14,6 +14,8 @@ public static class HostPhases
 {
     public const string Command = "host";
 
+    private const string OfExport = "-export";
+
     /// <summary>Returns the exit status.</summary>
     public static int Run(
         Hook hook,
@@ -39,8 +41,17 @@ public static class HostPhases
                 ExportedRelease.Enter(hook);
                 Export(export(hook), ExportedRelease.Marker(hook), arguments[0]);
                 break;
+            case [string phase] when phase.EndsWith(OfExport, StringComparison.Ordinal):
+                ExportedRelease.Enter(hook);
+                Replicate(export(hook).Replication, phase[..^OfExport.Length]);
+                break;
+            case [string phase] when hook.Plan.ImportSparePort is not null:
+                IImport replicated = import(hook);
+                EnterOrigin(replicated);
+                Replicate(replicated.Replication, phase);
+                break;
             default:
-                throw new HookException($"Unknown phase '{string.Join(' ', arguments)}'.");
+                throw UnknownPhase(string.Join(' ', arguments));
         }
         return 0;
     }
@@ -66,6 +77,18 @@ public static class HostPhases
             Warnings = [.. plan.Warnings ?? [], .. all.Texts(Severity.Warning)],
             Findings = [.. plan.Findings, .. all.Where(finding => finding.Severity == Severity.Warning)],
         };
+    }
+
+    /// <summary>Says how long the restart in a handover takes. Without seconds, it is short.</summary>
+    /// <param name="plan">Of an import, an export or an upgrade.</param>
+    /// <param name="seconds">The expected pause.</param>
+    /// <param name="reason">Completes "because".</param>
+    public static HostPlan WithRestart(this HostPlan plan, int? seconds, string? reason)
+    {
+        if (seconds is null)
+            return plan;
+        plan = plan with { RestartSeconds = seconds, RestartReason = reason };
+        return plan.With([Finding.Note($"Clients wait about {seconds} s for each restart of the server, because {reason}.")]);
     }
 
     /// <summary>Runs every action, because one that fails must not leave the others' changes behind.</summary>
@@ -120,10 +143,36 @@ public static class HostPhases
         ]);
     }
 
-    private static void Import(IImport import, bool isRevert)
+    private static HookException UnknownPhase(string phase) => new($"Unknown phase '{phase}'.");
+
+    private static void Replicate(IReplicatedHandover? handover, string phase)
+    {
+        if (handover is null)
+            throw UnknownPhase(phase);
+        (string incoming, string replaced) = (HostPlan.IncomingFolder(handover.Data), HostPlan.ReplacedFolder(handover.Data));
+        Array.ForEach([incoming, replaced], folder => HostPath.AddGuestFolder(folder, isOpened: false));
+        Action action = phase switch
+        {
+            "prepare-replica" => handover.PrepareReplica,
+            "replicate" => handover.Replicate,
+            "hand-over" => handover.HandOver,
+            "retire" => handover.Retire,
+            "discard-previous" => () => handover.Discard(replaced, isNext: false),
+            "discard-next" => () => handover.Discard(incoming, isNext: true),
+            _ => throw UnknownPhase(phase),
+        };
+        action();
+    }
+
+    private static void EnterOrigin(IImport import)
     {
         Array.ForEach(import.Origin.Data, folder => HostPath.AddGuestFolder(folder, isOpened: false));
         Identity.Enter(Account.Find(import.Origin.Account));
+    }
+
+    private static void Import(IImport import, bool isRevert)
+    {
+        EnterOrigin(import);
         if (isRevert)
             RunAll(Undo(import.Prepare()).Concat(Apply(import.Recover())));
         else

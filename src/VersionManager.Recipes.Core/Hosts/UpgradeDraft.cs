@@ -122,13 +122,15 @@ public sealed class UpgradeDraft(Hook hook, DatabaseUpgradePlan plan, params str
             Revision = data.Max(path => NextRevision(path, HostFiles.Entries(Path.GetDirectoryName(path)!))),
             Remarks = Lasting.Distinct().Texts(Severity.Note),
             Resolved = resolved,
-            Release = release.With([
-                .. ofImport,
-                .. ServiceSettings.CheckUnits(import),
-                .. Disk.Check(data.Sum(SizeOf)),
-                .. Lasting,
-                .. Findings,
-            ]),
+            Release = release
+                .With([
+                    .. ofImport,
+                    .. ServiceSettings.CheckUnits(import),
+                    .. Disk.Check(data.Sum(SizeOf)),
+                    .. Lasting,
+                    .. Findings,
+                ])
+                .WithRestart(import.RestartSeconds, import.RestartReason),
         };
     }
 

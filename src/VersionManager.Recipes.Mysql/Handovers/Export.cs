@@ -91,6 +91,7 @@ internal sealed class Export : IExport
             yield return step;
         if (_origin is not null)
             yield return _origin.KeepSettings();
+        yield return DirtyPages.Flush(() => HostClient.OfRecipe(_server));
         if (_new is null)
             yield break;
         yield return new CreateFolder(_new.Folder, "750", IsRoots: true);

@@ -60,6 +60,7 @@ internal sealed class Import(Hook hook) : IImport
             server.RemoveRecipeFiles,
             server.RemoveRecipeFiles
         );
+        yield return DirtyPages.Flush(() => ClientOf(server));
     }
 
     public IEnumerable<Step> Recover()

@@ -38,10 +38,7 @@ internal sealed class RestartOnCopy(Hook hook, ImportFacts facts, ServerProgram 
         kill $server; wait $server && rm -r "$work" && exit $status
         """;
 
-    private const string Load = """
-        SELECT COUNT(*), @@innodb_page_size FROM information_schema.tables WHERE table_type <> 'SYSTEM VIEW';
-        SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_pages_dirty'
-        """;
+    private const string CountTables = "SELECT COUNT(*) FROM information_schema.tables WHERE table_type <> 'SYSTEM VIEW'";
 
     private static readonly Rule[] OfReplication =
     [
@@ -162,9 +159,8 @@ internal sealed class RestartOnCopy(Hook hook, ImportFacts facts, ServerProgram 
     // The stop writes the dirty pages, and the conversion opens every table.
     private double EstimateSeconds()
     {
-        List<string[]> rows = _client.Rows(Load);
-        double Number(string text) => double.Parse(text, CultureInfo.InvariantCulture);
+        double tables = double.Parse(_client.Column(CountTables)[0], CultureInfo.InvariantCulture);
         (double seconds, double perTable) = _server.Dialect == Dialect.MariaDb ? (4, 0.003) : (20, 0.01);
-        return seconds + Number(rows[0][0]) * perTable + Number(rows[0][1]) * Number(rows[1][1]) / 100e6;
+        return seconds + tables * perTable + DirtyPages.CountBytes(_client) / 100e6;
     }
 }

@@ -97,9 +97,8 @@ internal sealed class Replication(ServerPair servers) : ICopyMethod
             _source.Override("repl-diskless-sync-delay", "0");
             _source.Override("repl-disable-tcp-nodelay", "no");
             _target.Override("replica-read-only", "yes");
-            // Otherwise the target deletes its data before it has read the snapshot.
-            if (!_target.State.IsSupervised)
-                _target.Override("repl-diskless-load", "swapdb");
+            // A supervised target has kept its files, and stores the snapshot. Any other keeps its data until it has read it.
+            _target.Override("repl-diskless-load", _target.State.IsSupervised ? "disabled" : "swapdb");
         }
         _target.Override("replica-ignore-maxmemory", "yes");
         if (_source.IsTls || _target["tls-replication"] == "yes")

@@ -9,6 +9,7 @@ internal static partial class ConfigEdits
 {
     public const string GuardName = "taken-over-by-versionmanager";
     private const string Guard = GuardName + " \"This server must not start. See Export-AppVersion.\"";
+    private const string SparePortComment = "# Until VersionManager has finished the export:";
 
     public static string Join(IEnumerable<string> lines) => string.Concat(lines.Select(line => $"{line}\n"));
 
@@ -18,6 +19,12 @@ internal static partial class ConfigEdits
     /// <summary>Without a unit to hold back, an unknown directive keeps an init script from starting a second server.</summary>
     public static string WithGuard(string raw, bool isOn) =>
         isOn ? Append(WithGuard(raw, false), Guard) : Keep(raw, name => name != GuardName);
+
+    /// <summary>Has the server of an export start beside the guest, where no client finds it.</summary>
+    public static string WithSparePort(string raw, int port) =>
+        Append(WithoutSparePort(raw), SparePortComment, $"port {port}", $"bind {Binding.Loopback}");
+
+    public static string WithoutSparePort(string raw) => SparePortLines().Replace(raw, "");
 
     public static string WithoutUsers(string raw) => Edit(raw, (name, line) => name == "user" ? $"# {line}" : line);
 
@@ -62,6 +69,9 @@ internal static partial class ConfigEdits
 
     [GeneratedRegex(@"[ \t]*([^ \t\r\n]*).*\n?")]
     private static partial Regex Line();
+
+    [GeneratedRegex($"{SparePortComment}\nport [0-9]+\nbind [0-9.]+\n")]
+    private static partial Regex SparePortLines();
 
     [GeneratedRegex("^[a-zA-Z0-9.:_-]+ [a-zA-Z0-9]+$")]
     private static partial Regex RoleArguments();

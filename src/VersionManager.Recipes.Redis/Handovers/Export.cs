@@ -16,6 +16,19 @@ internal sealed class Export(Hook hook) : IExport
     // Null if the guest runs the host's program.
     private string? _program = hook[ProgramVariable];
 
+    public IReplicatedHandover? Replication => Replicated;
+
+    private ReplicatedExport? Replicated
+    {
+        get
+        {
+            if (hook.Plan.ExportSparePort is not int port)
+                return null;
+            Destination to = Destinations().Single();
+            return new(hook, port, to.Service, () => ClientOf(to), hasOwnPrograms: _program is not null);
+        }
+    }
+
     public HostPlan Plan()
     {
         Dictionary<string, string> variables = [];
@@ -34,9 +47,14 @@ internal sealed class Export(Hook hook) : IExport
         List<Finding> findings = [];
         var plan = new HostPlan();
         ClusterRole? role = null;
-        foreach (Destination to in Destinations())
+        List<HandoverMethod> methods = [];
+        Destination[] all = [.. Destinations()];
+        foreach (Destination to in all)
         {
             (ServerFacts server, HostConfig config, Finding[] warnings) = RequireGuest(to);
+            // A new service gets its own configuration, which names no file in the data folder.
+            HostConfig ofHost = to.IsOrigin ? config : new HostConfig([]).WithCommandsOf(config);
+            methods.Add(new(to.Service, server, ofHost, IsAlone: all is [{ HasSentinel: false }]));
             (Service service, string? sentinel) = (to.Service, to.HasSentinel ? to.SentinelUnit : null);
             if (to.IsOrigin)
             {
@@ -76,11 +94,22 @@ internal sealed class Export(Hook hook) : IExport
             variables[to.Variable("SNAPSHOT")] = server.IsVolatile ? server.Snapshot : "";
             role ??= server.Role;
         }
-        return plan.With(findings) with { Variables = variables, ExportRole = role };
+        HandoverMethod method = methods.MaxBy(each => each.Server.Info.RestartSeconds)!.Observe(hook);
+        int? port = method.FindSparePort();
+        if (port is not null)
+        {
+            ServerFacts guest = ClientOf(all[0]).RequireServer(hasOwnPrograms: _program is not null);
+            string data = plan.State?[0] ?? all[0].Service.Data;
+            variables = variables.Concat(ReplicatedHandover.Describe(ReplicatedExport.Kind, guest, data)).ToDictionary();
+        }
+        plan = plan.With(findings) with { Variables = variables, ExportRole = role, ExportSparePort = port };
+        return method.AddTo(plan);
     }
 
     public IEnumerable<Step> Prepare() =>
-        Destinations().SelectMany(to => to.IsOrigin ? [.. ChangeProgram(to), SaveChanges(to)] : Install(to));
+        Destinations()
+            .SelectMany(to => to.IsOrigin ? [.. ChangeProgram(to), SaveChanges(to)] : Install(to))
+            .Concat(Replicated?.Prepare() ?? []);
 
     public IEnumerable<Step> Adopt() =>
         Destinations()
@@ -194,7 +223,7 @@ internal sealed class Export(Hook hook) : IExport
 
     private (ServerFacts Server, HostConfig Config, Finding[] Warnings) RequireGuest(Destination to)
     {
-        HostClient client = to.IsOrigin ? OriginClient(to) : ReleaseClient(to);
+        HostClient client = ClientOf(to);
         ServerFacts server = client.RequireServer(hasOwnPrograms: _program is not null);
         Finding[] findings =
         [
@@ -210,6 +239,8 @@ internal sealed class Export(Hook hook) : IExport
         HostConfig config = to.ChangesProgram ? AdapterOf(to).Adapt(client.Config) : client.Config;
         return (Destination.AsConfigured(server, config), config, findings.Require());
     }
+
+    private HostClient ClientOf(Destination to) => to.IsOrigin ? OriginClient(to) : ReleaseClient(to);
 
     private HostClient OriginClient(Destination to)
     {

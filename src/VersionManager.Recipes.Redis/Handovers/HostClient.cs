@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
@@ -6,14 +7,34 @@ using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Handovers;
 
-/// <summary>Asks a server on this host, with a new connection for each command.</summary>
+/// <summary>Asks a server on this host, with a new connection for each command unless it has a session.</summary>
 internal sealed record HostClient(Service Service, HostConfig Config, string Address, int Port, string User, string? Password)
 {
+    /// <summary>Makes the TCP socket, if that needs another network or a certain port.</summary>
+    public Func<Socket>? CreateSocket { get; init; }
+
+    /// <summary>A connection that has logged in. It stays open if the server moves to another port.</summary>
+    private Connection? Session { get; init; }
+
     public static HostClient For(Hook hook, Service service, HostConfig config, string address, int port) =>
         new(service, config, address, port, Variables.User.Raw(hook)!, Variables.Password.Raw(hook));
 
     /// <summary>Whether the port speaks the protocol, even if it requires a login.</summary>
     public bool Responds() => (this with { Password = null }).Exchange(["PING"]).IsResponse;
+
+    /// <summary>Returns a client that keeps one connection until the process exits, or null if nothing listens.</summary>
+    /// <param name="timeoutMilliseconds">For each response; 0 for none.</param>
+    public HostClient? TryOpenSession(int timeoutMilliseconds)
+    {
+        if (TryConnect(timeoutMilliseconds) is not { } connection)
+            return null;
+        HostClient client = this with { Session = connection };
+        if (Password is [_, ..])
+            client.Call("AUTH", User, Password);
+        return client;
+    }
+
+    public Info ReadInfo() => new(Call("INFO")[0]);
 
     public Reply Try(params string[] command) => Exchange(command).Reply;
 
@@ -49,6 +70,8 @@ internal sealed record HostClient(Service Service, HostConfig Config, string Add
 
     private (Reply Reply, bool IsResponse) Exchange(string[] command)
     {
+        if (Session is not null)
+            return (Session.Try(command), true);
         (Reply Reply, bool IsResponse) first = Send(command);
         if (first.IsResponse || Config.WithClientCertificates() is not HostConfig stricter)
             return first;
@@ -63,14 +86,7 @@ internal sealed record HostClient(Service Service, HostConfig Config, string Add
     {
         try
         {
-            using Connection connection = Connection.TryOpen(
-                Address,
-                Port,
-                "the server",
-                Config.IsTlsOnly && Port > 0 ? () => Tls.ClientOptions(name => Config[name], ReadFile, isLocal: true) : null,
-                10_000,
-                Config.Commands
-            ) ?? throw new HookException($"Could not connect to {Address}");
+            using Connection connection = TryConnect(10_000) ?? throw new HookException($"Could not connect to {Address}");
             Reply? login = Password is [_, ..] ? connection.Try("AUTH", User, Password) : null;
             return (login is { IsOk: false } ? login : connection.Try(command), true);
         }
@@ -79,6 +95,17 @@ internal sealed record HostClient(Service Service, HostConfig Config, string Add
             return (new([], error.Message), false);
         }
     }
+
+    private Connection? TryConnect(int timeoutMilliseconds) =>
+        Connection.TryOpen(
+            Address,
+            Port,
+            "the server",
+            Config.IsTlsOnly && Port > 0 ? () => Tls.ClientOptions(name => Config[name], ReadFile, isLocal: true) : null,
+            timeoutMilliseconds,
+            Config.Commands,
+            CreateSocket
+        );
 
     private string ReadFile(string directive) => RawText.Decode(HostFiles.Read(Config.PathOf(directive, Service.Data) ?? ""));
 }

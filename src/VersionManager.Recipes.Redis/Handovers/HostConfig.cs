@@ -37,7 +37,7 @@ internal sealed record HostConfig(string[] Lines)
     public static HostConfig Parse(string raw, Func<string, IEnumerable<string>>? include = null) =>
         new([
             .. ConfigFile
-                .Lines(raw)
+                .Lines(ConfigEdits.WithoutSparePort(raw))
                 .SelectMany(line =>
                     line.Name switch
                     {

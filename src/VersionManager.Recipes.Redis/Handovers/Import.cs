@@ -36,7 +36,21 @@ internal sealed class Import(Hook hook) : IImport
             [.. Origins.Select(each => each.Data)]
         );
 
+    public IReplicatedHandover? Replication => Replicated;
+
     private List<Origin> Origins => Handovers.Origin.ReadAll(hook);
+
+    private ReplicatedImport? Replicated
+    {
+        get
+        {
+            if (hook.Plan.ImportSparePort is not int port)
+                return null;
+            (Origin origin, Service service) = (Origins[0], Origins[0].FindService());
+            HostClient Connect() => ClientOf(origin, service);
+            return new(hook, port, Connect, state => AddRecipeFiles(origin, service, Connect().RequireServer(), state));
+        }
+    }
 
     public HostPlan Discover(ServerSearch search)
     {
@@ -44,6 +58,13 @@ internal sealed class Import(Hook hook) : IImport
         (HostPlan plan, List<Finding> findings) = new ImportPlanner(hook, servers).Decide();
         foreach (string file in servers.SelectMany(each => each.Certificates).Distinct())
             plan = CertificateFile.Observe(file).AddTo(plan);
+        HandoverMethod method = ChooseMethod(servers);
+        if (method.FindSparePort() is int port)
+        {
+            var added = ReplicatedHandover.Describe(ReplicatedImport.Kind, method.Server, method.Service.Data);
+            plan = plan with { Variables = plan.Variables!.Concat(added).ToDictionary(), ImportSparePort = port };
+        }
+        plan = method.AddTo(plan);
         Account account = servers[0].Service.Account;
         return plan.With([
             .. findings,
@@ -63,17 +84,29 @@ internal sealed class Import(Hook hook) : IImport
                 yield return step;
             yield return new ServiceStep(
                 $"The recipe adds a few files to {origin.Data}.",
-                () => AddRecipeFiles(origin, service, server!),
+                () => PrepareRestart(origin, service, server!),
                 () => service.RemoveRecipeFiles(origin.Acl)
             );
         }
     }
 
-    public IEnumerable<Step> Recover() =>
-        from origin in Origins
-        let service = origin.FindService()
-        from step in service.CreateRuntimeFolder().Append(new ServiceStep(null, () => StopSaving(origin, service)))
-        select step;
+    public IEnumerable<Step> Recover()
+    {
+        if (Replicated is { } replicated)
+            return [new ServiceStep(null, replicated.Recover)];
+        return from origin in Origins
+            let service = origin.FindService()
+            from step in service.CreateRuntimeFolder().Append(new ServiceStep(null, () => StopSaving(origin, service)))
+            select step;
+    }
+
+    // The host's servers restart together, so the largest decides.
+    private HandoverMethod ChooseMethod(ImportFacts[] servers)
+    {
+        ImportFacts largest = servers.MaxBy(each => each.Server.Info.RestartSeconds)!;
+        bool isAlone = servers is [{ Sentinels: null }] && hook.Plan.Replicas is null;
+        return new HandoverMethod(largest.Service, largest.Server, largest.Unsaved.Config, isAlone).Observe(hook);
+    }
 
     private ServerFacts SaveChanges(Origin origin, Service service)
     {
@@ -91,9 +124,18 @@ internal sealed class Import(Hook hook) : IImport
         return server;
     }
 
-    private void AddRecipeFiles(Origin origin, Service service, ServerFacts server)
+    private void PrepareRestart(Origin origin, Service service, ServerFacts server)
     {
-        StateFolder state = service.State;
+        if (hook.Plan.ImportSparePort is not null)
+            return;
+        AddRecipeFiles(origin, service, server, service.State);
+        // Any save point makes both SIGTERM and SHUTDOWN save. This one is never due.
+        if (origin.IsVolatile)
+            ClientOf(origin, service).Call("CONFIG", "SET", "save", "2147483647 2147483647");
+    }
+
+    private static void AddRecipeFiles(Origin origin, Service service, ServerFacts server, StateFolder state)
+    {
         HostFiles.OpenFolder(state.Control).Dispose();
         // With this file, start.sh takes the data for the version's own, and does not spend the pause on checksums.
         HostFiles.Write(state.HandedOver, RawText.From(service.Config));
@@ -109,9 +151,6 @@ internal sealed class Import(Hook hook) : IImport
                 state.Sentinel,
                 ConfigEdits.PortableSentinel(HostFiles.Read(origin.SentinelConfig), origin.IsSentinelWide)
             );
-        // Any save point makes both SIGTERM and SHUTDOWN save. This one is never due.
-        if (origin.IsVolatile)
-            ClientOf(origin, service).Call("CONFIG", "SET", "save", "2147483647 2147483647");
     }
 
     private void StopSaving(Origin origin, Service service)

@@ -16,8 +16,6 @@ internal static class RestartOnCopy
         "Save them in {config}."
     );
 
-    private const double LoadedBytesPerSecond = 50e6;
-
     public static Finding[] FindObstacles(HostConfig config)
     {
         string[] needed = ["CONFIG", "ACL", "CLIENT", "REPLICAOF", "PSYNC", "REPLCONF"];
@@ -86,7 +84,7 @@ internal static class RestartOnCopy
                 Ready = [.. (service with { Socket = socket }).AddTo(new(), server, null).Ready!],
                 ReadyNeedsRoot = true,
             },
-            Seconds = 2 + info.Number("used_memory") / LoadedBytesPerSecond,
+            Seconds = 2 + info.RestartSeconds,
         }.Choose(hook, isPossible);
     }
 }

@@ -49,6 +49,7 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
 
         ServerFacts.UnsupportedVersion.When(to.Version.Major < 7, to.Version).Require();
         HostPlan import = discover();
+        plan = plan with { HandsOverByReplication = import.ImportSparePort is not null };
         var draft = new UpgradeDraft(hook, plan, [.. servers.Select(each => each.Service.Data)]);
         // Debian's later releases of Redis have all settings of the earlier ones.
         SettingAdapter adapter = to.IsOfSuite ? new(new HashSet<string>()) : Examine(servers, to, draft);

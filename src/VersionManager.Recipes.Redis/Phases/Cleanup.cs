@@ -71,8 +71,13 @@ internal sealed class Cleanup(Options options)
             LockEarlierRecipe(server);
         if (!isTarget)
             ReleaseSource(server);
-        // A replica has saved while its primary was still getting the last writes.
-        else if (_cutover.IsCommitted && !server.Info.IsPrimary && !server.Info.Has("aof_enabled") && !server.IsVolatile())
+        // A large server has not saved in the pause, and a replica has saved before its primary had the last writes.
+        else if (
+            _cutover.IsCommitted
+            && (!server.Info.IsPrimary || server.Info.Has("rdb_changes_since_last_save"))
+            && !server.Info.Has("aof_enabled")
+            && !server.IsVolatile()
+        )
             server.Try("BGSAVE", "SCHEDULE");
     }
 

@@ -9,6 +9,8 @@ namespace VersionManager.Recipes.Redis.Phases;
 /// <summary>The migrate and reverse hook. It makes the target equal to the source, in either direction.</summary>
 internal sealed class Copy
 {
+    private const double LongestSaveSeconds = 0.5;
+
     private readonly ServerPair _servers;
     private readonly Server _source;
     private readonly Server _target;
@@ -65,7 +67,10 @@ internal sealed class Copy
         if (_topology.IsRebuilt)
             _place.Finish();
 
-        _target.Persist();
+        // Replication has left a supervised target a snapshot, and the source's save points. The cleanup saves again.
+        bool hasSnapshot = _method is Replication && _target.State.IsSupervised && !_target.Info.Has("aof_enabled");
+        if (!hasSnapshot || _target.Info.RestartSeconds < LongestSaveSeconds)
+            _target.Persist();
         _target.RestoreSettings();
         if (!_target.State.IsSupervised)
             return;

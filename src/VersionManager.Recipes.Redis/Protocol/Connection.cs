@@ -37,7 +37,8 @@ internal sealed class Connection : IDisposable
         string label,
         Func<SslClientAuthenticationOptions>? tls = null,
         int timeoutMilliseconds = 0,
-        CommandNames? names = null
+        CommandNames? names = null,
+        Func<Socket>? createSocket = null
     )
     {
         AddressFamily family = host.Contains(':', StringComparison.Ordinal)
@@ -45,14 +46,18 @@ internal sealed class Connection : IDisposable
             : AddressFamily.InterNetwork;
         // Linux applies the send timeout to connecting.
         Socket socket = host is ['/', ..]
-            ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { SendTimeout = 5000 }
-            : new(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, SendTimeout = 5000 };
+            ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
+            : createSocket?.Invoke() ?? new(family, SocketType.Stream, ProtocolType.Tcp);
+        socket.SendTimeout = 5000;
         try
         {
             if (host is ['/', ..])
                 socket.Connect(new UnixDomainSocketEndPoint(host));
             else
+            {
+                socket.NoDelay = true;
                 socket.Connect(host, port);
+            }
             socket.SendTimeout = socket.ReceiveTimeout = timeoutMilliseconds;
             var plain = new NetworkStream(socket, ownsSocket: true);
             if (tls is null)

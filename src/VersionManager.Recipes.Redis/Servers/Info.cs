@@ -33,6 +33,9 @@ internal sealed record Info(string Text)
     /// <summary>A rough time for a logical copy: 100,000 keys or 20 MB per second.</summary>
     public long CopyMilliseconds => Number("used_memory_dataset") / 20000 + Databases.Sum(db => db.Parts.Number("keys")) / 100;
 
+    /// <summary>A rough time for saving and loading the data: 50 MB per second.</summary>
+    public double RestartSeconds => Number("used_memory") / 50e6;
+
     /// <summary>Empty if absent.</summary>
     public string this[string name] => After($"{name}:").LastOrDefault() ?? "";
 

@@ -26,7 +26,7 @@ internal static class Variables
     public static readonly Option Copy = new(
         "REDIS_COPY",
         "auto",
-        "`logical` chooses that [copy method](#copy-methods) even where replication would work",
+        "`logical` chooses that [copy method](#copy-methods), and rules out replication in an import or export",
         "auto",
         "logical"
     );

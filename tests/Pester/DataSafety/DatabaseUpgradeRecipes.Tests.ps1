@@ -24,5 +24,10 @@ AfterAll { Get-VmNode 3>$null | Disconnect-VmNode }
 foreach ($part in 'Redis', 'RedisAddresses', 'RedisSentinel', 'Mysql', 'Etcd') {
     Describe $part -Tag DataSafety -Skip:$lacksNewer { . "$PSScriptRoot/DatabaseUpgrade/$part.ps1" }
 }
+$kinds = @{ Persistence = "'appendonly no'" }, @{ Persistence = "'appendonly yes'" }, @{ Persistence = "'save `"`"'" }
+Describe 'RedisReplicated with <Persistence>' -Tag DataSafety -Skip:$lacksNewer -ForEach $kinds {
+    . "$PSScriptRoot/DatabaseUpgrade/RedisReplicated.ps1"
+}
 Describe 'Mariadb' -Tag DataSafety { . "$PSScriptRoot/DatabaseUpgrade/Mariadb.ps1" }
+Describe 'DirtyPages' -Tag DataSafety { . "$PSScriptRoot/DatabaseUpgrade/DirtyPages.ps1" }
 Describe 'RestartOnCopy' -Tag DataSafety -Skip:$lacksNewer { . "$PSScriptRoot/DatabaseUpgrade/RestartOnCopy.ps1" }

@@ -148,7 +148,9 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
     }
 
     It 'keeps its error log, and its slow log through logrotate' {
-        $null = Wait-Until { (Invoke-Host $machine 'grep "ready for connections" /var/log/mysql/error.log').Count -gt 1 }
+        $null = Wait-Until -Because 'the error log has the second start' {
+            (Invoke-Host $machine 'grep "ready for connections" /var/log/mysql/error.log').Count -gt 1
+        }
         Invoke-LogRotation
 
         Assert-SlowLog

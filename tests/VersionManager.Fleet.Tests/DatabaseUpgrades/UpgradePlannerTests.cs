@@ -63,6 +63,21 @@ public sealed class UpgradePlannerTests
         );
     }
 
+    [Fact]
+    public void Plan_ExportByReplication_FirstFreesTheOldVersionsMemory()
+    {
+        DatabaseUpgradePlan plan = Plan with { Release = new(), HandsOverByReplication = true };
+        var switched = new HostState(DaemonState.Permanent, [Server(18, AppVersionState.Running) with { Plan = plan }]);
+
+        Assert.Equal(
+            ["Import Start Switch StopOld Export CleanUp", "StopOld Export CleanUp"],
+            [
+                string.Join(' ', UpgradePlanner.Begin([new(DaemonState.Permanent, [])], plan, keepRollback: false)),
+                string.Join(' ', UpgradePlanner.Continue([switched], "postgresql", Plan.To, keepRollback: false)),
+            ]
+        );
+    }
+
     [Theory]
     [InlineData(15, 15, "Abort Discard Export CleanUp RemoveDaemon")]
     [InlineData(15, 18, "Switch Export CleanUp RemoveDaemon")]

@@ -54,7 +54,9 @@ function Invoke-UnderArrivals([hashtable] $Writers, [string] $Reader, [scriptblo
     $stored = [Collections.Generic.HashSet[string]]::new([string[]](Invoke-Host $at $Reader))
     (Get-Content "$folder/acknowledged").Where({ -not $stored.Contains($_) }) | Should -BeNullOrEmpty
     # A pause may reset a connection that is open. A slow client of MySQL gets that error, 104, from its connect.
-    @(Get-Content "$folder/errors") -notmatch '\(104\)' -match
-        "refused|No such file|starting up|LOADING|Can't connect|denied|^\S+ 124 " |
-        Should -BeNullOrEmpty
+    $failed = @(Get-Content "$folder/errors") -notmatch '\(104\)' -match
+        "refused|No such file|starting up|LOADING|Can't connect|denied|^\S+ 124 "
+    # One client can reach an exported server between its bind of the socket and the daemon's taking that back.
+    $early = $failed -like 'socket-*starting up' | Select-Object -First 1
+    $failed -ne $early | Should -BeNullOrEmpty
 }

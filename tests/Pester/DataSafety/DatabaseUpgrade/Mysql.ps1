@@ -64,7 +64,9 @@ It 'goes back to 8.0' {
 }
 
 It 'restarts on a copy if it has a MyISAM table' {
-    Invoke-Host $machine "$root -e 'CREATE TABLE shop.plain ENGINE MyISAM SELECT 7 n'"
+    Invoke-Host $machine "$root -e 'CREATE TABLE shop.plain (n int) ENGINE MyISAM; INSERT shop.plain VALUE (7)'"
+    # This method does not hold the socket.
+    $writers = @{ tcp = $writers.tcp; socket = "until $($writers.socket) 2>/dev/null; do sleep 0.2; done" }
 
     $null = Assert-Upgrade $newer ($login + @{ MaxPause = '5m' })
 

@@ -78,9 +78,16 @@ It 'goes back and stays managed, under a daemon that opens no port' {
 It 'has connections of its own while it is managed' { Invoke-Sql $shop 'SHOW max_connections' | Should -Be 116 }
 
 It 'finishes as 15/main with every write, and keeps the stale cluster under another name' {
+    $null = Invoke-Sql $shop "DO 'BEGIN RAISE LOG ''before the export''; END'"
+
     $null = Invoke-UnderClients { Assert-Upgrade 15 }
 
     Get-Cluster | Should -Be '15/main 5432 online', '15/main_old 5433 down', '18/main 5434 down'
+}
+
+It 'has written its dirty buffers before the pause of that export' {
+    Invoke-Host $machine "sed -sn '/LOG: *before the export/,/fast shutdown/p' /var/log/postgresql/*.log" |
+        Select-String 'checkpoint starting: immediate force wait' | Should -Not -BeNullOrEmpty
 }
 
 It 'is the original host again once the stale clusters are dropped' {
