@@ -154,6 +154,8 @@ internal static class RecipeParsers
     {
         if (HeapPage.Read(input)?.Rows > input.Length / 4)
             throw new InvalidOperationException("A page has more rows than line pointers.");
+        if (HeapPage.Read(input) is not null && !HeapPage.DifferOnlyInHints(input, input))
+            throw new InvalidOperationException("A valid page differs from itself.");
     }
 
     public static void ReadDump(byte[] input)

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Findings;
@@ -10,6 +11,9 @@ namespace VersionManager.Recipes.Hooks;
 /// </summary>
 public sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWriter output)
 {
+    [ThreadStatic]
+    private static string? s_activityOfThread;
+
     private readonly TextWriter _output = TextWriter.Synchronized(output);
 
     public IReadOnlyDictionary<string, string> Variables => variables;
@@ -27,7 +31,11 @@ public sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWrit
     public Consent Consent => Consent.Parse($"{this["VM_ACCEPT"]},{this[Consent.Setting]}");
 
     /// <summary>What the hook is doing. The message of a failure starts with it.</summary>
-    public string? Activity { get; set; }
+    public string? Activity
+    {
+        get;
+        set => field = s_activityOfThread = value;
+    }
 
     /// <summary>What threatens a replication that may still work. <see cref="Readiness"/> reports it as an alert.</summary>
     public string? FollowWarning { get; set; }
@@ -64,6 +72,34 @@ public sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWrit
     {
         Activity = activity;
         Progress(fraction, activity);
+    }
+
+    /// <summary>Like <see cref="Concurrently.ForEach"/>. After a failure, the activity is the failed item's.</summary>
+    public void ForEach<T>(IReadOnlyList<T> items, int limit, Action<T> action)
+    {
+        string? before = Activity;
+        ConcurrentDictionary<Exception, string?> failed = new();
+        try
+        {
+            Concurrently.ForEach(items, limit, item =>
+            {
+                s_activityOfThread = before;
+                try
+                {
+                    action(item);
+                }
+                catch (Exception error)
+                {
+                    failed[error] = s_activityOfThread;
+                    throw;
+                }
+            });
+        }
+        catch (Exception error)
+        {
+            Activity = failed.GetValueOrDefault(error);
+            throw;
+        }
     }
 
     public void Progress(double fraction, string message, long? lagBytes = null) =>

@@ -58,17 +58,22 @@ internal sealed class CatalogComparison(ServerPair servers, Database database, s
     public CatalogRecord Compare(string versions) => Run(versions);
 
     /// <summary>The differences of a trial restore that the copy would have too. Records nothing.</summary>
-    public List<CatalogDifference> CompareTrial(bool isLogical)
+    /// <param name="isLogical">Whether the copy will be a dump and restore.</param>
+    /// <param name="relations">The <see cref="Server.RelationChecksum"/> of the source as it was compared.</param>
+    public List<CatalogDifference> CompareTrial(bool isLogical, out string relations)
     {
         using Session source = servers.Source.Open(database.Name);
         using Session target = servers.Target.Open(copy);
         source.Execute(YieldToClients);
+        source.Execute("BEGIN ISOLATION LEVEL REPEATABLE READ");
+        relations = source.Value<string>(Server.RelationChecksum);
         List<CatalogEntry> originals = [],
             copies = [];
         Concurrently.Run(
             () => originals = new CatalogReader(source, LowerMajor, isTarget: false, isStreamed: false).Read(),
             () => copies = new CatalogReader(target, LowerMajor, isTarget: true, isStreamed: false).Read()
         );
+        source.Execute("COMMIT");
         List<Mismatch> found = Mismatch.Find(originals, copies).FindAll(each => each.PredictsDifference(isLogical));
         return
         [

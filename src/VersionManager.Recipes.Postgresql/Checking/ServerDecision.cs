@@ -132,7 +132,7 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
         {
             { IsFinished: true } => ("Completes the copy of", ""),
             { Method: CopyMethod.Followed } => ("Completes the reverse replication of", ""),
-            { Method: CopyMethod.Physical } => ("Copies", " with pg_basebackup and pg_upgrade"),
+            { Method: CopyMethod.Physical } => ("Copies", " with a file copy and pg_upgrade"),
             _ => ("Copies", " with a dump and restore"),
         };
         string databases = $"{_source.Copies} databases ({CopyMeter.Size(_source.Bytes)})";

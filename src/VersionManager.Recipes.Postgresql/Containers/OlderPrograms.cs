@@ -29,12 +29,17 @@ internal static class OlderPrograms
                 if (command.Split('\0') is not [string folder, string name, .. string[] arguments] || !Names.Contains(name))
                     throw new HookException("The older image does not run that program.");
                 Tool program = options.Client(name, arguments) with { Folder = folder };
-                if (caller["PGOPTIONS"] is string settings)
-                    program = program.WithVariable("PGOPTIONS", settings);
-                using RunningTool running = program.Start();
+                foreach (string variable in ((string[])["PGOPTIONS", "PGPASSWORD"]).Where(each => caller[each] is not null))
+                    program = program.WithVariable(variable, caller[variable]!);
+                // The stub gets no log while the server runs.
+                var failure = new TaskCompletionSource<string>();
+                using RunningTool running = program.Start(PrivateServer.Watch(failure.SetResult));
+                _ = failure.Task.ContinueWith(_ => running.Signal(Signals.Interrupt), TaskScheduler.Default);
                 using CancellationTokenRegistration stop = interrupted.Register(() => running.Signal(Signals.Interrupt));
                 caller.Print(RawText.Decode(running.Output.ReadToEnd()));
                 running.Wait();
+                if (failure.Task.IsCompleted)
+                    throw new HookException(failure.Task.Result);
             },
             Socket
         );

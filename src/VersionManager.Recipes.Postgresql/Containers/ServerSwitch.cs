@@ -25,11 +25,10 @@ internal sealed class ServerSwitch
     {
         // The hooks keep files there, and only a guest's start script creates it.
         Directory.CreateDirectory(Options.Sockets);
-        if (journal.Converts)
-        {
+        if (journal.RunsOlderPrograms)
             OlderPrograms.InstallStubs(hook, host.Relay);
+        if (journal.Converts)
             ControlSocket.Serve((_, _, released) => RestartSource(hook, journal, host, released), SourceStop.AgentSocket);
-        }
         // The pre-copy opens the sessions of the pause through this socket, as it does in a guest.
         ControlSocket.Serve(
             (command, request, killed) =>
@@ -40,7 +39,9 @@ internal sealed class ServerSwitch
                     _final.Handle(command, new(new Options(request)), killed);
             }
         );
-        RunHook(hook, "check", "check");
+        // The survey has just tried the definitions.
+        string tried = journal.RunsOlderPrograms ? "all" : $"all,{Trial.Logical}";
+        RunHook(journal.UpgradeId is null ? hook.With(Trial.TriedVariable, tried) : hook, "check", "check");
         RunHook(hook, "copy", "precopy");
     }
 

@@ -32,7 +32,7 @@ internal sealed class SourceSurvey(Hook hook, Journal journal)
         ServerProfile profile = Describe(source, options);
         RequireSettings(profile.Settings);
         if (journal.IsForward)
-            return profile with { Restart = TryTarget(options, source, journal with { Profile = profile }) };
+            return TryTarget(options, source, journal with { Profile = profile });
         CheckDowngrade(options, source);
         return profile with { Restart = ChooseDowngrade(options, source) };
     }
@@ -183,7 +183,7 @@ internal sealed class SourceSurvey(Hook hook, Journal journal)
     }
 
     // An empty server of the new image gets the configuration, and a trial restore of the definitions.
-    private RestartPlan? TryTarget(Options options, Server source, Journal planned)
+    private ServerProfile TryTarget(Options options, Server source, Journal planned)
     {
         string data = $"{Directory.CreateDirectory(Scratch).FullName}/data";
         TimeSpan initdbTime = TargetSetup.Initialize(options.Hook, planned, data);
@@ -208,9 +208,25 @@ internal sealed class SourceSurvey(Hook hook, Journal journal)
             throw new HookException($"{Preflight.TargetDoesNotStart.Of(journal.Target.Label, error.Message.TrimEnd('.'))}");
         }
         var servers = new ServerPair(options, source, Server.Connect(options, journal.Target.Label, Scratch, ""));
-        var choice = new MethodChoice(servers, new(servers, CopyFacts.Observe(servers), [CopyMethod.Logical]), initdbTime);
-        Report(choice.Run(hasStandbys: false, folder: null));
-        return choice.Restart;
+        var facts = CopyFacts.Observe(servers);
+        string method = journal.Options.GetValueOrDefault(RestartPlan.Setting, "auto");
+        string? obstacle = PhysicalObstacle(servers, facts);
+        CopyMethod[] methods = MethodDecision.Foresee(method, BaseBackup.Size(source), facts, obstacle);
+        var choice = new MethodChoice(servers, new(servers, facts, methods), initdbTime);
+        Report([
+            .. choice.Run(hasStandbys: false, folder: null),
+            .. method == "physical" ? MethodDecision.Upgrade(method, obstacle) : [],
+        ]);
+        return planned.Profile! with { Restart = choice.Restart, CopiesFiles = methods.Contains(CopyMethod.Physical) };
+    }
+
+    // Only a dump builds every index again.
+    private string? PhysicalObstacle(ServerPair servers, CopyFacts facts)
+    {
+        static string KindOf(Release release) => release.Facts.Libraries.Split(' ')[0];
+        return servers.Source.Major == journal.Target.Facts.Major || KindOf(journal.Source) != KindOf(journal.Target)
+            ? "the images have the same major version, or different C libraries"
+            : PhysicalCopy.SourceObstacle(servers.Source, servers.Target, facts);
     }
 
     private void Report(List<Finding> findings)

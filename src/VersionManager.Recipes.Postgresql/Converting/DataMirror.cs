@@ -28,6 +28,9 @@ internal sealed partial class DataMirror((string Source, string Copy)[] folders,
     // A write sets the time before it changes the page, and the kernel's clock is coarse.
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
 
+    /// <summary>Whether the copy's folders are new, so that a pass has nothing to compare.</summary>
+    public bool IsEmpty { get; init; }
+
     /// <summary>Returns the bytes that it has compared.</summary>
     /// <param name="changes">What the WAL names since the checkpoint before the last pass; null to compare whole files.</param>
     /// <param name="meter">For a running source. Without it, a file that changes meanwhile is an error.</param>
@@ -79,7 +82,7 @@ internal sealed partial class DataMirror((string Source, string Copy)[] folders,
         return changes.RangesOf(database, number, segment, earlier.Size, stamp.Size).Concat(resized);
     }
 
-    private static void Repair(Entry file, FileRange[] ranges, CopyMeter? meter)
+    private void Repair(Entry file, FileRange[] ranges, CopyMeter? meter)
     {
         try
         {
@@ -87,8 +90,10 @@ internal sealed partial class DataMirror((string Source, string Copy)[] folders,
                 copy = File.OpenHandle(file.Copy, FileMode.OpenOrCreate, FileAccess.ReadWrite);
             if (RandomAccess.GetLength(copy) != file.Stamp.Size)
                 RandomAccess.SetLength(copy, file.Stamp.Size);
+            bool Write(FileRange range) =>
+                (IsEmpty && range.TryCopy(source, copy)) || range.TryRepair(source, copy, mayWrite: true);
             // A running server has truncated the file, and its WAL will say so.
-            if (!Array.TrueForAll(ranges, range => range.TryRepair(source, copy, mayWrite: true)) && meter is null)
+            if (!Array.TrueForAll(ranges, Write) && meter is null)
                 throw new HookException($"{file.Source} has changed although its server is stopped.");
         }
         catch (IOException error) when (meter is not null && error is FileNotFoundException or DirectoryNotFoundException)

@@ -4,6 +4,7 @@ using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Verifying;
 
 namespace VersionManager.Recipes.Postgresql.Converting;
 
@@ -32,28 +33,35 @@ internal sealed class FileCopy(ServerPair servers, FileCopyState state)
     /// <summary>A folder on each file system of the copy.</summary>
     private IEnumerable<string> Disks => Directory.GetDirectories($"{_copy}/pg_tblspc").Append(_copy);
 
+    /// <summary>Whether this guest can read all of the source's files. Only an import says where links lead.</summary>
+    public static bool IsPossible(ServerPair servers) =>
+        RelationFiles.HasFilesOf(servers, servers.Source)
+        && (
+            SourceStop.IsPossible(servers)
+            || !(
+                Tablespaces.ExistIn(servers.Source)
+                || new DirectoryInfo(servers.DataOf(servers.Source))
+                    .EnumerateFileSystemInfos()
+                    .Any(entry => entry.LinkTarget is not null)
+            )
+        );
+
+    /// <summary>Copies the files once, for replication from there on. The caller's slots must retain the WAL.</summary>
+    public void TakeBackup(Tablespaces tablespaces)
+    {
+        using Session session = servers.Source.Open();
+        Copy(session, tablespaces);
+        // Without the label, recovery starts as after a crash, and some releases then mishandle a record that the WAL cuts off.
+        string stop = servers.Source.Major < 15 ? "pg_stop_backup(false, false)" : "pg_backup_stop(false)";
+        RawText.WriteFile($"{_copy}/backup_label", session.Value<string>($"SELECT labelfile FROM {stop}"));
+    }
+
     /// <summary>Makes a copy that recovery can bring to a consistent state. It is compared with nothing yet.</summary>
     public void Begin(Tablespaces tablespaces)
     {
-        Directory.CreateDirectory(_copy, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        Directory.CreateDirectory($"{_copy}/pg_tblspc");
-        foreach ((long oid, string folder) in tablespaces.Folders())
-            Directory.CreateSymbolicLink($"{_copy}/pg_tblspc/{oid}", Directory.CreateDirectory(folder).FullName);
-        File.Copy($"{_source}/PG_VERSION", $"{_copy}/PG_VERSION");
-
-        // A backup forces full-page writes, and ends with its session.
         using Session session = servers.Source.Open();
         session.Execute("SELECT pg_create_physical_replication_slot($1::name, true)", _slot);
-        session.Execute(
-            servers.Source.Major < 15 ? "SELECT pg_start_backup($1, true, false)" : "SELECT pg_backup_start($1, true)",
-            _slot
-        );
-        byte[] start = File.ReadAllBytes($"{_source}/global/pg_control");
-        new DataMirror(Folders(), []).Pass(null, Meter(BaseBackup.Size(servers.Source)));
-        File.WriteAllBytes($"{_copy}/global/pg_control", start);
-        ControlData control = ControlData.Read(servers.Options, State.Setup.SourceBin, _copy);
-        CopyWal(control, session.Value<long>("SELECT (pg_current_wal_flush_lsn() - '0/0')::bigint"));
-        tablespaces.AssertAllMapped();
+        Copy(session, tablespaces);
     }
 
     /// <summary>Repeats passes while each leaves less for the next.</summary>
@@ -106,6 +114,29 @@ internal sealed class FileCopy(ServerPair servers, FileCopyState state)
     }
 
     public void Flush() => Concurrently.ForEach([.. Disks], int.MaxValue, Files.SyncFileSystem);
+
+    private void Copy(Session session, Tablespaces tablespaces)
+    {
+        Directory.CreateDirectory(_copy, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        Directory.CreateDirectory($"{_copy}/pg_tblspc");
+        foreach ((long oid, string folder) in tablespaces.Folders())
+            Directory.CreateSymbolicLink($"{_copy}/pg_tblspc/{oid}", Directory.CreateDirectory(folder).FullName);
+        File.Copy($"{_source}/PG_VERSION", $"{_copy}/PG_VERSION");
+
+        // A backup forces full-page writes, and ends with its session.
+        session.Execute(
+            servers.Source.Major < 15 ? "SELECT pg_start_backup($1, true, false)" : "SELECT pg_backup_start($1, true)",
+            _slot
+        );
+        byte[] start = File.ReadAllBytes($"{_source}/global/pg_control");
+        new DataMirror(Folders(), []) { IsEmpty = true }.Pass(null, Meter(BaseBackup.Size(servers.Source)));
+        File.WriteAllBytes($"{_copy}/global/pg_control", start);
+        // Each checkpoint replaces this file, possibly with one of another length.
+        File.Copy($"{Locate("pg_logical")}/replorigin_checkpoint", $"{_copy}/pg_logical/replorigin_checkpoint", overwrite: true);
+        ControlData control = ControlData.Read(servers.Options, State.Setup.SourceBin, _copy);
+        CopyWal(control, session.Value<long>("SELECT (pg_current_wal_flush_lsn() - '0/0')::bigint"));
+        tablespaces.AssertAllMapped();
+    }
 
     private CopyMeter Meter(long bytes) => DiskWatch.Meter(servers, bytes, limitsRate: true);
 

@@ -96,7 +96,8 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
         );
         string libraries = target.Value<string>(File.ReadAllText(Options.SqlFile("list-libraries")));
         bool isUpgrade = servers.Source.Major < servers.Target.Major || standsFor is not null;
-        string? removed = isUpgrade ? RemovedBuiltIns(source, target) : null;
+        // Only a check judges what the target has removed.
+        string? removed = isUpgrade && servers.Hook["VM_PHASE"] != "precopy" ? RemovedBuiltIns(source, target) : null;
         // A template's objects matter only to pg_upgrade.
         List<Database> databases = servers.Source.Databases().FindAll(each => servers.Cutover.IsForward || !each.IsTemplate);
         var objects = new (List<ObservedObject> Traits, List<RoleCode> Code)[databases.Count];
@@ -149,7 +150,7 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
         psql = psql.WithVariable("TARGET_LIBRARIES", libraries).Scripts("observe");
         if (removed is not null)
             psql = psql.WithVariable("REMOVED_BUILT_INS", removed).Scripts("incompatible");
-        string[] lines = RawText.Decode(psql.Run()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        string[] lines = servers.Source.Examine(database.Name, psql).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         IEnumerable<ObservedObject> traits =
             from line in lines.Skip(1)
             let parts = line.Split('|', 3)

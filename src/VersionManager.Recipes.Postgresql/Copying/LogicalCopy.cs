@@ -39,8 +39,16 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication, F
     public void Run(List<Database> databases)
     {
         Begin();
-        CopyMeter meter = DiskWatch.Meter(servers, databases.Sum(TableBytes), limitsRate: true);
-        foreach (Database database in databases.OrderBy(database => !database.IsTemplate))
+        Dictionary<Database, long> sizes = databases.ToDictionary(database => database, TableBytes);
+        CopyMeter meter = DiskWatch.Meter(servers, sizes.Values.Sum(), limitsRate: true);
+        // A large database is copied with several sessions by itself.
+        ILookup<bool, Database> bySize = databases
+            .OrderBy(database => !database.IsTemplate)
+            .ToLookup(database => sizes[database] > DatabaseDump.LargeTableBytes);
+        servers.ForEach([.. bySize[false]], Run);
+        bySize[true].ToList().ForEach(Run);
+
+        void Run(Database database)
         {
             if (database.IsTemplate)
                 Copy(database, null, meter);
@@ -61,7 +69,7 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication, F
         {
             using (new BlockerWatch(servers, meter.Fraction))
                 slot = session.Run($"CREATE_REPLICATION_SLOT {name} LOGICAL pgoutput EXPORT_SNAPSHOT;").Split('|');
-            Copy(database, slot[2], meter);
+            replication.RunNamingDdl(database, () => Copy(database, slot[2], meter));
         }
         if (servers.Target.ResumesCronIn(database.Name))
             servers.Target.Loader(database.Staged()).Scripts("suspend-cron").Run();

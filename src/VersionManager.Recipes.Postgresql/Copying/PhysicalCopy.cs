@@ -37,32 +37,32 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
 
     /// <summary>Builds the converted copy, and returns its WAL position on the source. The target is not touched.</summary>
     /// <param name="streamed">The databases to publish.</param>
-    public string Build(List<Database> streamed)
+    /// <param name="copyFiles">Takes the base backup from the source's files; null if this guest cannot read them.</param>
+    public string Build(List<Database> streamed, Action<UpgradeSetup, Tablespaces>? copyFiles)
     {
-        foreach (Database database in streamed)
+        servers.ForEach(streamed, database =>
         {
             servers.Hook.Begin(0.05, $"Waiting for open transactions before copying database {database.Name}");
             using var blockers = new BlockerWatch(servers, 0.05);
             replication.Publish(database, CopyMethod.Physical);
             using Session session = servers.Source.Open(database.Name);
             session.Execute("SELECT pg_create_logical_replication_slot($1::name, 'pgoutput')", replication.SlotOf(database));
-        }
+        });
         servers.Hook.Begin(0.05, "Taking a base backup");
-        var upgrade = new PgUpgrade(servers, UpgradeSetup.Observe(servers));
+        var setup = UpgradeSetup.Observe(servers);
+        var upgrade = new PgUpgrade(servers, setup);
         Directory.CreateDirectory(_swap.Scratch);
         var tablespaces = new Tablespaces(servers, CopyMethod.Physical);
-        string[] mappings = tablespaces.Mappings();
-        Concurrently.Run(
-            () => BaseBackup.Take(servers, servers.Source.Client("pg_basebackup", null, mappings), Backup),
-            upgrade.Initialize
-        );
+        copyFiles ??= (_, _) =>
+            BaseBackup.Take(servers, servers.Source.Client("pg_basebackup", null, tablespaces.Mappings()), Backup);
+        Concurrently.Run(() => copyFiles(setup, tablespaces), upgrade.Initialize);
 
         // The slots retain the WAL up to here. Recovery stops only when it sees a record beyond its target.
         string position = servers.Source.Value<string>("SELECT pg_current_wal_insert_lsn()::text");
         using (Session session = servers.Source.Open(streamed[0].Name))
             session.Execute("INSERT INTO vmproxy_cutover.markers VALUES (1)");
         tablespaces.AssertAllMapped();
-        servers.Source.Databases().ForEach(database => replication.CheckRoleCode(database, CopyMethod.Physical));
+        servers.ForEach(servers.Source.Databases(), database => replication.CheckRoleCode(database, CopyMethod.Physical));
         servers.Hook.Begin(CopyMeter.Last, "Recovering the base backup");
         Recover(upgrade, position);
         servers.Hook.Begin(0.8, Upgrading);
@@ -86,7 +86,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
     {
         BaseBackup.Install(servers);
         PgUpgrade.CompleteServer(servers, databases);
-        foreach (Database database in databases)
+        servers.ForEach(databases, database =>
         {
             PgUpgrade.DropRecreatedPublicSchema(servers, database);
             servers.Hook.Begin(0.85, $"Checking indexes and statistics of database {database.Name}");
@@ -103,7 +103,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
             new CatalogComparison(servers, database, database.Name).CompleteCopy();
             if (!database.IsTemplate)
                 replication.Subscribe(database, database.Name, position);
-        }
+        });
     }
 
     /// <summary>The obstacles that are known before an import, when there is no target yet.</summary>

@@ -14,21 +14,25 @@ internal static class PrivateServer
     public static Tool Command(Options options, string bin, string data) =>
         options.Client(Path.Join(bin, "postgres"), "-D", data, "-k", Sockets, "-p", $"{options.Port}");
 
+    /// <summary>Watches the log of a standby, which would repeat a failed connection forever.</summary>
+    public static Func<string, bool> Watch(Action<string> giveUp)
+    {
+        int failures = 0;
+        return line =>
+        {
+            if (line.Contains("FATAL: ", StringComparison.Ordinal) && Interlocked.Increment(ref failures) == 10)
+                giveUp(line);
+            return false;
+        };
+    }
+
     /// <summary>Waits for the end of recovery, and shuts the server down cleanly afterwards.</summary>
     public static void Use(Options options, Tool postgres, string data, string version, Action<Server> use)
     {
         Directory.CreateDirectory(Sockets);
         File.Delete($"{Sockets}/.s.PGSQL.{options.Port}.lock");
-        // A standby repeats a failed connection forever.
-        int failures = 0;
         string? failure = null;
-        bool Watch(string line)
-        {
-            if (line.Contains("FATAL: ", StringComparison.Ordinal) && Interlocked.Increment(ref failures) == 10)
-                Volatile.Write(ref failure, line);
-            return false;
-        }
-        using RunningTool server = postgres.Start(Watch);
+        using RunningTool server = postgres.Start(Watch(line => Volatile.Write(ref failure, line)));
         try
         {
             while (!Lifecycle.IsReady(data) && !server.WaitFor(TimeSpan.FromMilliseconds(5)))

@@ -12,6 +12,10 @@ internal sealed class Replication(ServerPair servers)
 {
     private const string RaisedException = "P0001";
 
+    // Several databases may subscribe at once, and one role owns all subscriptions.
+    private static readonly Lock Subscribing = new();
+
+    private readonly Lock _observing = new();
     private long _lastConnected = Stopwatch.GetTimestamp();
     private (string Position, long Senders) _last;
     private int _reconnections;
@@ -19,7 +23,11 @@ internal sealed class Replication(ServerPair servers)
     /// <summary>Observed at the first use, so that all steps of a hook decide alike.</summary>
     public CopyFacts Facts
     {
-        get => field ??= CopyFacts.Observe(servers);
+        get
+        {
+            lock (_observing)
+                return field ??= CopyFacts.Observe(servers);
+        }
         private set;
     }
 
@@ -44,14 +52,22 @@ internal sealed class Replication(ServerPair servers)
                     + "WHERE name IN ('lc_monetary', 'extra_float_digits', 'bytea_output')"
             )
             .Run();
-        to.Loader(subscription.Copy)
+        Tool subscribe = to.Loader(subscription.Copy)
             .WithVariable("SOURCE_CONNECTION", ConnectionTo(servers, from, subscription.Database, from.Password))
             .Set("slot", subscription.Slot)
             .Set("position", subscription.Position)
             .Set("stops_on_error", subscription.StopsOnError)
             .Set("settings", string.Join('\n', [.. to.WorkerSettings, output.TrimEnd()]))
-            .Scripts("subscribe")
-            .Run();
+            .Scripts("subscribe");
+        lock (Subscribing)
+            to.Execute(
+                """
+                DO $$BEGIN
+                    IF to_regrole('vmproxy_cutover_apply') IS NULL THEN CREATE ROLE vmproxy_cutover_apply SUPERUSER LOGIN; END IF;
+                END$$
+                """
+            );
+        subscribe.Run();
     }
 
     public static string ConnectionTo(ServerPair servers, Server from, string database, string password) =>
@@ -98,11 +114,37 @@ internal sealed class Replication(ServerPair servers)
         )[0];
 
     /// <summary>Installs the recipe's schema in a database of the source, and publishes its tables.</summary>
-    public void Publish(Database database, CopyMethod method) =>
-        WithSchemaOptions(servers.Source.Psql(database.Name), new CopyDecision(Facts, method).AvoidedIn(database.Name))
+    public void Publish(Database database, CopyMethod method)
+    {
+        Tool publish = WithSchemaOptions(
+                servers.Source.Psql(database.Name),
+                new CopyDecision(Facts, method).AvoidedIn(database.Name)
+            )
             .Set("rebuild", servers.Cutover.IsRebuild ? servers.Cutover.Id : "")
-            .Scripts("publish")
-            .Run();
+            .Scripts("publish");
+        RunNamingDdl(database, () => publish.Run());
+    }
+
+    /// <summary>Runs a step that reads a database of the source.</summary>
+    /// <exception cref="ChangeException">It has failed after DDL, such as the drop of a table.</exception>
+    public void RunNamingDdl(Database database, Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (HookException) when (IsInstalled())
+        {
+            AssertUnchanged(servers.Source, [database]);
+            throw;
+        }
+
+        bool IsInstalled()
+        {
+            using Session session = servers.Source.Open(database.Name);
+            return session.Value<bool>("SELECT to_regproc('vmproxy_cutover.find_change') IS NOT NULL");
+        }
+    }
 
     /// <summary>
     /// Judges the roles' code in a database again, once its snapshot is taken. A role may have added some since the check, and
@@ -114,7 +156,8 @@ internal sealed class Replication(ServerPair servers)
         List<RoleCode> code = RoleCode.Observe(servers.Source, database);
         // Without DDL, the source still has the definitions of the snapshot.
         AssertUnchanged(servers.Source, database.IsTemplate ? [] : [database]);
-        Facts = Facts with { Code = [.. Facts.Code.Where(each => each.Database != database.Name), .. code] };
+        lock (_observing)
+            Facts = Facts with { Code = [.. Facts.Code.Where(each => each.Database != database.Name), .. code] };
         RoleCode[] published =
         [
             .. code.Select(each => each with { IsStreamed = each.IsStreamed && !avoided.Contains(each.Relation) }),

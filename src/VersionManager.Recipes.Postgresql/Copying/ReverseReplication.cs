@@ -66,15 +66,16 @@ internal sealed class ReverseReplication(ServerPair servers)
         ];
         var state = new FollowState(servers.Cutover.Id, [], new([], templates));
         Teardown.DropSlots(Newer, state.SlotPrefix());
-        foreach (Database database in plan.Streamed)
+        var streamed = new Database[plan.Streamed.Count];
+        servers.ForEach(plan.Streamed, database =>
         {
             Newer.Loader(plan.CopyOf(database)).Set("cutover", state.Cutover).Scripts("prepare-reverse").Run();
             using Session session = Newer.Open(plan.CopyOf(database));
             long oid = session.Value<long>("SELECT oid::bigint FROM pg_database WHERE datname = current_database()");
             session.Execute("SELECT pg_create_logical_replication_slot($1::name, 'pgoutput')", state.SlotPrefix() + oid);
-            state.Streamed.Add(database with { Oid = oid });
-        }
-        return state;
+            streamed[plan.Streamed.IndexOf(database)] = database with { Oid = oid };
+        });
+        return state with { Streamed = [.. streamed] };
     }
 
     /// <summary>After the commit: subscribes the older server, from the position that the pause recorded.</summary>
@@ -93,7 +94,7 @@ internal sealed class ReverseReplication(ServerPair servers)
         using (Session session = Older.Open())
             RoleReplication.Start(session, state);
         FollowerPassword.Save(Older.Password);
-        foreach (Database database in state.Streamed)
+        servers.ForEach(state.Streamed, database =>
         {
             var subscription = new Subscription(
                 database.Name,
@@ -103,7 +104,7 @@ internal sealed class ReverseReplication(ServerPair servers)
                 false
             );
             Replication.Subscribe(servers, Newer, Older, subscription);
-        }
+        });
         return Save(state with { IsSubscribed = true });
     }
 

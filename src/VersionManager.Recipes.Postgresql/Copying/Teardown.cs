@@ -16,8 +16,8 @@ internal static class Teardown
         if (server.IsStandby)
             return;
         Discard(server);
-        foreach (Database database in server.Databases())
-            Schema(server, database.Name);
+        int jobs = Connections.Parallelism(Environment.ProcessorCount, server.Value<int>(Connections.CountFree));
+        Concurrently.ForEach(server.Databases(), jobs, database => Schema(server, database.Name));
     }
 
     /// <summary>Also ends the sessions of earlier hooks. The caller must have none open.</summary>

@@ -15,6 +15,9 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
     /// <summary>Drops the event trigger with which <see cref="Restore"/> keeps roles' functions from running DDL.</summary>
     public const string DropGuard = $"DROP SCHEMA {GuardSchema} CASCADE;";
 
+    /// <summary>A larger table is copied in a session of its own.</summary>
+    public const long LargeTableBytes = 32 << 20;
+
     private const string GuardSchema = "vmproxy_cutover_restore";
     private const string Asynchronous = "SET synchronous_commit = off;\n";
 
@@ -184,13 +187,14 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
             """
             SELECT textsend(name) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace,
                 format('"%s"."%s"', replace(nspname, '"', '""'), replace(relname, '"', '""')) name, pg_table_size(c.oid) size
-            WHERE c.oid >= 16384 AND relkind = 'r' AND relpersistence <> 't' AND ($1 OR (size > 32 << 20 AND name ~ '^[ -~]*$'))
+            WHERE c.oid >= 16384 AND relkind = 'r' AND relpersistence <> 't' AND ($1 OR (size > $2 AND name ~ '^[ -~]*$'))
                 AND $1 = (c.oid IN (SELECT objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid
                     WHERE (classid, deptype) = ('pg_class'::regclass, 'e') AND extname <> 'plpgsql'))
             ORDER BY size DESC LIMIT CASE WHEN NOT $1 THEN 500 END
             """,
             row => Session.Name(row, 0),
-            ofExtensions
+            ofExtensions,
+            LargeTableBytes
         );
     }
 }

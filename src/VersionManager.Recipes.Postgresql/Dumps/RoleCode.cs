@@ -48,7 +48,7 @@ internal sealed record RoleCode(
         source.Psql(database.Name).Set("schema", "pg_temp").Scripts("tables", "as-owner", "role-code");
 
     public static List<RoleCode> Observe(Server source, Database database) =>
-        Parse(RawText.Decode(Query(source, database).Run()), database);
+        Parse(source.Examine(database.Name, Query(source, database)), database);
 
     public static List<RoleCode> Parse(string json, Database database) =>
         JsonSerializer

@@ -66,6 +66,7 @@ internal sealed class Export : IExport
                 ? new ServiceStep(null, WaitForLowerLimits)
                 : new ReloadUnits().Reversed(),
             .. _replacement?.Prepare() ?? (_new is null ? [] : Create(_new)),
+            new ServiceStep(null, Checkpoint),
         ];
 
     public IEnumerable<Step> Adopt()
@@ -133,6 +134,14 @@ internal sealed class Export : IExport
             Origin,
             $"{Origin.Data}.{_version.OriginVersion}" is var aside && HostFiles.IsFolder(aside) ? aside : null
         );
+
+    // This only shortens the stop. Only an imported application's guests share their sockets with the host.
+    private void Checkpoint()
+    {
+        string socket = $"{HostPaths.VersionSockets(_version.Application)}/{_version.Version}";
+        if (_version.Origin is not null)
+            ServerFacts.Psql(_hook, _new?.Bin ?? Origin.Bin, socket, _version.Port).With("-c", "CHECKPOINT").TryText();
+    }
 
     // The server would log at each reload that the file is missing.
     private void RemoveLockFile()

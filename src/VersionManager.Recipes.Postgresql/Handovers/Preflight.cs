@@ -15,7 +15,14 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 
 /// <summary>Runs the switch's check of the databases on the host, with an empty temporary server as the target.</summary>
 /// <remarks>The programs of another Debian suite cannot run on the host, so the source's stand in for them.</remarks>
-internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProcess process, ServerFacts server, bool isOfSuite)
+internal sealed class Preflight(
+    Hook hook,
+    DatabaseUpgradePlan plan,
+    ServerProcess process,
+    ServerFacts server,
+    bool isOfSuite,
+    bool staysManaged
+)
 {
     public static readonly Rule TargetDoesNotStart = Rule.Refusal(
         "PostgreSQL {version} does not start with the server's locale and preloaded libraries: {error}."
@@ -25,6 +32,10 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
 
     /// <summary>After <see cref="Run"/>, the method without replication; null if the server cannot have one.</summary>
     public RestartPlan? Restart { get; private set; }
+
+    /// <summary>After <see cref="Run"/>, the variables that spare the new release work for which this job has no use.</summary>
+    public Dictionary<string, string> Environment { get; } =
+        staysManaged ? [] : new() { [Variable.ReverseReplication.Name] = "no" };
 
     private bool IsForward => plan.To > plan.From;
 
@@ -62,6 +73,8 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
             ? choice.Run(hasStandbys: plan.Hosts > 1 || process.Patroni is not null, folder)
             : survey.Run(folder);
         Restart = choice.Restart;
+        if (!staysManaged && IsForward && survey.Tried is [_, ..] tried)
+            Environment[Trial.TriedVariable] = string.Join(',', tried);
         if (method == "physical")
             findings.AddRange(MethodDecision.Upgrade(method, obstacle));
         if (IsForward)
@@ -74,7 +87,7 @@ internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProce
     private Options Describe(string folder) =>
         new(
             hook.With(
-                new Dictionary<string, string>(hook.Variables)
+                new Dictionary<string, string>(hook.Variables.UnionBy(Environment, pair => pair.Key))
                 {
                     ["VM_STATE"] = folder,
                     ["VM_MIGRATE_FROM"] = $"{plan.From}",

@@ -60,12 +60,17 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
         if (rpm is not null)
             draft.Lasting.AddRange(RpmReplacement.TryConfiguration(DataFiles.Observe(origin), bin, major));
         // The second plan of a cluster's primary differs only in the release.
-        var preflight = new Preflight(hook, plan, process, server, to.IsOfSuite);
+        var preflight = new Preflight(hook, plan, process, server, to.IsOfSuite, draft.StaysManaged);
         if (!server.IsStandby && hook.Plan.Replicas is null)
             draft.Findings.AddRange(preflight.Run());
         var files = new Dictionary<string, string>(import.Files) { ["postgresql.conf"] = settings };
         Rule[] whileManaged = [ImportPlan.ClusterBackups, FolderImport.CertificateInData];
-        return draft.Complete(import, "POSTGRES_BIN", files, whileManaged) with { Restart = preflight.Restart };
+        plan = draft.Complete(import, "POSTGRES_BIN", files, whileManaged);
+        HostPlan release = plan.Release! with
+        {
+            Environment = plan.Release.Environment!.Concat(preflight.Environment).ToDictionary(),
+        };
+        return plan with { Restart = preflight.Restart, Release = release };
     }
 
     private ServerProgram FindProgram(ServerProgram running)

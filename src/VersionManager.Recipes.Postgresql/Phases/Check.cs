@@ -255,7 +255,7 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
             .Set("avoided", decision.AvoidedIn(database.Name))
             .Set("is_maintenance", database.Name == servers.Source.Maintenance)
             .Scripts("tables", "as-owner", "check-database", "check-expressions", "list-loaded-names");
-        string[] lines = RawText.Decode(psql.Run()).Split('\n');
+        string[] lines = servers.Source.Examine(database.Name, psql).Split('\n');
         return (
             JsonSerializer.Deserialize(lines[0], CatalogJson.Default.DatabaseFacts)! with
             {

@@ -25,7 +25,7 @@ internal sealed class CopySurvey
     private readonly SourceFacts _source;
     private readonly TargetFacts _target;
     private readonly List<string> _unreachable;
-    private readonly List<(string Name, DatabaseFacts Objects, ExpressionFacts Expressions)> _databases = [];
+    private readonly (string Name, DatabaseFacts Objects, ExpressionFacts Expressions)[] _databases;
     private CopyMethod[] _methods;
     private bool _recomputes;
 
@@ -38,14 +38,19 @@ internal sealed class CopySurvey
         _target = Check.Read(servers.Target, "describe-target", CatalogJson.Default.TargetFacts);
         _target = _target with { Major = copy.TargetVersion / 10000 };
         _unreachable = [.. servers.Source.UnreachableDatabases().Select(database => database.Name)];
-        foreach (Database database in servers.Source.Databases())
+        List<Database> databases = servers.Source.Databases();
+        _databases = new (string, DatabaseFacts, ExpressionFacts)[databases.Count];
+        servers.ForEach(databases, database =>
         {
             (DatabaseFacts objects, ExpressionFacts expressions) = Check.Observe(servers, database, new(copy, methods[^1]));
-            _databases.Add((database.Name, objects, expressions));
-        }
+            _databases[databases.IndexOf(database)] = (database.Name, objects, expressions);
+        });
     }
 
     public CopyFacts Copy { get; private set; }
+
+    /// <summary>After <see cref="Run"/>, the items of <see cref="Trial.TriedVariable"/>.</summary>
+    public string[] Tried { get; private set; } = [];
 
     /// <summary>The refusals and warnings that hold for every method that the switch may choose.</summary>
     public static IEnumerable<Finding> Certain(IEnumerable<IEnumerable<Finding>> byMethod) =>
@@ -83,7 +88,7 @@ internal sealed class CopySurvey
             where !new DatabaseDecision(With(_methods[0]), database.Objects, database.Expressions).AllowsTrial
             select database.Name;
         if (findings.Texts(Severity.Refusal) is [] && _target.Major == _servers.Target.Major)
-            new Trial(_servers, isLogical: _methods is [CopyMethod.Logical or CopyMethod.Reloaded], hostFolder).Run(
+            Tried = new Trial(_servers, isLogical: _methods is [CopyMethod.Logical or CopyMethod.Reloaded], hostFolder).Run(
                 except: untried
             );
         return findings;

@@ -147,7 +147,9 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
     {
         try
         {
-            return physical.Build(streamed);
+            void CopyFiles(UpgradeSetup setup, Tablespaces tablespaces) =>
+                new FileCopy(servers, new(setup, [], Position: 0)).TakeBackup(tablespaces);
+            return physical.Build(streamed, FileCopy.IsPossible(servers) ? CopyFiles : null);
         }
         catch (HookException error) when (servers.Options.CopyMethod == "auto" && _hook.Activity == PhysicalCopy.Upgrading)
         {
@@ -167,7 +169,7 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
         CatchUp(plan);
         _hook.Activity = null;
         if (servers.MovesClients && plan.Method != CopyMethod.Followed)
-            plan.Streamed.ForEach(CheckRefreshedViews);
+            servers.ForEach(plan.Streamed, CheckRefreshedViews);
         using Session server = servers.Source.Open();
         return plan with
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using VersionManager.Contracts.Findings;
 using VersionManager.Recipes.Hooks;
@@ -16,6 +17,10 @@ namespace VersionManager.Recipes.Postgresql.Phases;
 /// <param name="hostFolder">A private folder if the target runs on the host; null in a guest.</param>
 internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFolder = null)
 {
+    /// <summary>What this upgrade's plan has tried: the OIDs of databases or "all", and "logical" for a dump.</summary>
+    public const string TriedVariable = "POSTGRES_TRIED_DATABASES";
+    public const string Logical = "logical";
+
     public static readonly Rule DefinitionChanges = Rule.Refusal(
         "A copy in version {version} would differ in {objects}.",
         "Change the definition in the source, or name the object or its table in POSTGRES_ACCEPT_CHANGES."
@@ -26,6 +31,9 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly Hook _hook = servers.Hook;
     private readonly Server _target = servers.Target;
+
+    // By the checksum of a script. The databases of tenants often have the same one.
+    private readonly ConcurrentDictionary<string, Lazy<bool>> _results = new();
 
     /// <summary>A trial would drop such a copy.</summary>
     public bool TargetHasUnfinishedCopy()
@@ -38,15 +46,28 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
     }
 
     /// <param name="except">The databases of which only the settings, libraries and privileges on the catalog are tried.</param>
-    public void Run(IEnumerable<string> except)
+    /// <returns>The items of <see cref="TriedVariable"/>.</returns>
+    public string[] Run(IEnumerable<string> except)
     {
+        string[] known = servers.Cutover.IsForward ? (_hook[TriedVariable] ?? "").Split(',') : [];
+        if (isLogical && !known.Contains(Logical))
+            known = [];
+        List<Database> databases = servers.Source.Databases().FindAll(database => !known.Contains($"{database.Oid}"));
+        if (databases is [] || known.Contains("all"))
+            return [];
+        ConcurrentBag<long> tried = [];
         Tool discard = _target.Psql().Scripts("discard");
         discard.Run();
         try
         {
             TryRoles();
-            servers.Source.Databases().ForEach(database => Try(database, mayRestore: !except.Contains(database.Name)));
+            servers.ForEach(databases, database =>
+            {
+                if (Try(database, mayRestore: !except.Contains(database.Name)))
+                    tried.Add(database.Oid);
+            });
             _hook.Activity = null;
+            return [.. tried.Order().Select(oid => $"{oid}"), .. isLogical ? (string[])[Logical] : []];
         }
         finally
         {
@@ -70,51 +91,57 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         }
     }
 
-    private void Try(Database database, bool mayRestore)
+    private bool Try(Database database, bool mayRestore)
     {
         _hook.Activity = $"Reading the definitions in database {database.Name}";
         string[] found = servers.Source.Psql(database.Name).Scripts("export-trial").Run().Split('\n', 2);
         if (found is ["f", ""])
-            return;
+            return true;
         string copy = $"vmproxy_cutover_trial_{database.Oid}";
-        string? read = mayRestore ? ReadSafeDefinitions(database) ?? ReadSafeDefinitions(database) : "";
+        Schema? read = mayRestore ? ReadSafeDefinitions(database) ?? ReadSafeDefinitions(database) : Schema.None;
         _hook.Report(Setbacks.TrialTimedOut.When(read is null, database.Name));
-        string definitions = read ?? "";
+        string definitions = read?.Definitions ?? "";
         string script =
             new DatabaseDump(servers, database).CreationScript(copy, withTablespace: false)
             + $"SET synchronous_commit = off;\n\\set ECHO errors\n{found[1]}{definitions}";
 
         // A switch runs the check twice.
-        string passed = $"{hostFolder ?? "/tmp"}/postgresql-trial.{_target.Version}.{Checksum(script)}";
-        if (File.Exists(passed))
-            return;
+        string passed = $"{hostFolder ?? "/tmp"}/postgresql-trial.{_target.Version}.{Checksum(script.Replace(copy, ""))}";
         _hook.Activity = null;
-        if (Restore(database, script) && (definitions == "" || Compare(database, copy, definitions)))
-            File.WriteAllText(passed, "");
-        else
+        bool Passes()
+        {
+            if (!File.Exists(passed) && Restore(database, script) && (definitions == "" || Compare(database, copy, read!)))
+                File.WriteAllText(passed, "");
+            return File.Exists(passed);
+        }
+        if (!_results.GetOrAdd(passed, _ => new(Passes)).Value)
+        {
             _hook.Report([Setbacks.TrialTimedOut.Of(database.Name)]);
+            return false;
+        }
+        return definitions != "";
     }
 
     // A role may have added a call of its function since the check, and the restore would run that as a superuser. It could also
     // drop it again, so the dump gets the snapshot of this query. Returns null if a table was dropped or renamed meanwhile.
-    private string? ReadSafeDefinitions(Database database)
+    private Schema? ReadSafeDefinitions(Database database)
     {
-        const string Relations = """
-            SELECT md5(string_agg(concat(oid, relname), ' ' ORDER BY oid)) FROM pg_class WHERE relpersistence <> 't';
-            """;
         const string Export = """
             BEGIN ISOLATION LEVEL REPEATABLE READ;
             SELECT pg_export_snapshot() WHERE NOT EXISTS (SELECT FROM pg_temp.foreign_code() WHERE is_in_definition);
             """;
         using var session = new PsqlSession(servers.Source.Psql(database.Name).Set("schema", "pg_temp").Scripts("tables"));
         if (session.Run(Export).Trim() is not [_, ..] snapshot)
-            return "";
+            return Schema.None;
+        string relations = session.Run(Server.RelationChecksum).Trim();
         try
         {
             string definitions = ReadDefinitions(database, snapshot);
-            return hostFolder is not null && definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal) ? "" : definitions;
+            return hostFolder is not null && definitions.Contains("CREATE FUNCTION", StringComparison.Ordinal)
+                ? Schema.None
+                : new(definitions, relations);
         }
-        catch (HookException) when (session.Run(Relations) != session.Run($"COMMIT;\n{Relations}"))
+        catch (HookException) when (relations != session.Run($"COMMIT;\n{Server.RelationChecksum}").Trim())
         {
             return null;
         }
@@ -155,12 +182,13 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
     }
 
     /// <summary>Returns false if a client's DDL has prevented the comparison.</summary>
-    private bool Compare(Database database, string copy, string definitions)
+    private bool Compare(Database database, string copy, Schema restored)
     {
         List<CatalogDifference> differences;
+        string compared;
         try
         {
-            differences = new CatalogComparison(servers, database, copy).CompareTrial(isLogical);
+            differences = new CatalogComparison(servers, database, copy).CompareTrial(isLogical, out compared);
         }
         catch (HookException error) when (CatalogComparison.IsTransient(error))
         {
@@ -169,8 +197,17 @@ internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFold
         string[] names = [.. differences.Where(each => !each.IsAccepted(servers.Options)).Select(each => each.Name)];
         if (names is [])
             return true;
-        if (ReadSafeDefinitions(database) is not string now || Checksum(now) != Checksum(definitions))
+        // A table that is replaced leaves the same definitions, but may have been missing in between.
+        if (compared != restored.Relations || ReadSafeDefinitions(database) is not Schema now)
+            return false;
+        if (now.Relations != restored.Relations || Checksum(now.Definitions) != Checksum(restored.Definitions))
             return false;
         throw new HookException($"{DefinitionChanges.Of(_target.Version, DifferenceException.List(names))}");
+    }
+
+    /// <summary>A dump's script, and the <see cref="Server.RelationChecksum"/> of its snapshot.</summary>
+    private sealed record Schema(string Definitions, string Relations)
+    {
+        public static readonly Schema None = new("", "");
     }
 }

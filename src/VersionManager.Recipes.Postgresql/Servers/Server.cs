@@ -12,6 +12,10 @@ namespace VersionManager.Recipes.Postgresql.Servers;
 /// </summary>
 internal sealed class Server
 {
+    /// <summary>Its result changes when a table is created, dropped or renamed.</summary>
+    public const string RelationChecksum =
+        "SELECT md5(string_agg(concat(oid, relname), ' ' ORDER BY oid)) FROM pg_class WHERE relpersistence <> 't';";
+
     /// <summary>The server-wide text settings that are copied. The others hold paths, commands and libraries.</summary>
     public const string PortableSettings = "^(synchronous_standby_names|primary_conninfo|primary_slot_name|cluster_name)$";
 
@@ -173,6 +177,29 @@ internal sealed class Server
                 CommandTimeout = 0,
             }
         );
+
+    /// <summary>Runs scripts that only read a database, and repeats them if a dropped table has made them fail.</summary>
+    public string Examine(string database, Tool psql)
+    {
+        const int Attempts = 8;
+        string? before = null;
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return RawText.Decode(psql.Run());
+            }
+            catch (HookException) when (attempt < Attempts && MayHaveChanged()) { }
+        }
+
+        bool MayHaveChanged()
+        {
+            using Session session = Open(database);
+            string? earlier = before;
+            before = session.Value<string>(RelationChecksum);
+            return before != earlier;
+        }
+    }
 
     /// <summary>Like <see cref="Session.Value"/>, in a session of its own.</summary>
     public T Value<T>(string sql, params object[] parameters)

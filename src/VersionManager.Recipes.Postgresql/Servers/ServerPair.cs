@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
@@ -8,6 +9,7 @@ namespace VersionManager.Recipes.Postgresql.Servers;
 /// <summary>The two servers of a cutover on this node. Each is logged in to when it is first used.</summary>
 internal sealed class ServerPair(Options options)
 {
+    private readonly ConcurrentDictionary<string, bool> _hasFewTables = [];
     private Server? _source;
     private Server? _target;
 
@@ -61,6 +63,21 @@ internal sealed class ServerPair(Options options)
     /// <summary>Keeps a check, which may run at any time, apart from the hooks that add or drop the recipe's objects.</summary>
     public static SafeFileHandle Lock() => Files.Lock("/tmp/postgresql-staging");
 
+    /// <summary>Works on several databases at once, if the source can spare the connections and the locks.</summary>
+    public void ForEach(IReadOnlyList<Database> databases, Action<Database> action)
+    {
+        int jobs = databases.Count < 2 ? 1 : Connections.Parallelism(options.CopyJobs, Source.Value<int>(Connections.CountFree));
+        Lock manyTables = new();
+        Hook.ForEach(databases, jobs, database =>
+        {
+            if (jobs == 1 || _hasFewTables.GetOrAdd(database.Name, HasFewTables))
+                action(database);
+            else
+                lock (manyTables)
+                    action(database);
+        });
+    }
+
     /// <summary>Logs in again at the next use, after the target's data or roles have been replaced.</summary>
     public void ForgetTarget() => _target = null;
 
@@ -99,6 +116,20 @@ internal sealed class ServerPair(Options options)
 
     private static string OwnHost(Options options) =>
         options.Hook["VM_SOCKET"] ?? (File.Exists($"{Options.Sockets}/.s.PGSQL.{options.Port}") ? Options.Sockets : "127.0.0.1");
+
+    // A dump or a publication locks every table, and clients share the server's lock table.
+    private bool HasFewTables(string database)
+    {
+        using Session session = Source.Open(database);
+        return session.Value<bool>(
+            """
+            SELECT count(*) * $1::int * 4
+                < current_setting('max_locks_per_transaction')::int * current_setting('max_connections')::int
+            FROM pg_class WHERE oid >= 16384
+            """,
+            $"{options.CopyJobs}"
+        );
+    }
 
     private string HostOf(bool isOwn) => isOwn ? OwnHost(options) : AddressOf(Cutover.RunsInTarget ? Cutover.From : Cutover.To);
 }

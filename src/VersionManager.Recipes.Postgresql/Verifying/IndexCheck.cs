@@ -36,9 +36,8 @@ internal sealed class IndexCheck : IDisposable
     /// <param name="now">Its present value.</param>
     public static HashSet<string> Altered(string before, string now)
     {
-        static string Oid(string entry) => entry.Split(':')[0];
         string[] known = before.Split(' ');
-        return before == now ? [] : [.. now.Split(' ').Except(known).Select(Oid).Intersect(known.Select(Oid))];
+        return before == now ? [] : [.. now.Split(' ').Except(known).Select(OidOf).Intersect(known.Select(OidOf))];
     }
 
     public static bool IsAltered(TableDigest table) => Altered(table.State.Indexes, table.Table.Indexes).Count > 0;
@@ -51,7 +50,8 @@ internal sealed class IndexCheck : IDisposable
         Table described = table.Table;
         HashSet<string> altered = Altered(table.State.Indexes, described.Indexes);
         (List<string> repaired, List<string> skipped) = ([], []);
-        List<(string Oid, string Name, bool IsBtree)> indexes = List(described);
+        // With thousands of tables, even one query for each takes seconds.
+        List<(string Oid, string Name, bool IsBtree)> indexes = altered.Count == 0 && NeedsNoCheck(table) ? [] : List(described);
         bool hasOthers = indexes.Exists(index => index.IsBtree && !table.UnchangedIndexes.ContainsKey(index.Oid));
         HashSet<string> miscounted = hasOthers ? Miscounted(described, skipped) : [];
         foreach ((string oid, string name, bool isBtree) in indexes)
@@ -81,6 +81,13 @@ internal sealed class IndexCheck : IDisposable
     }
 
     public void Dispose() => _session.Dispose();
+
+    private static string OidOf(string entry) => entry.Split(':')[0];
+
+    private static bool NeedsNoCheck(TableDigest table) =>
+        table
+            .Table.Indexes.Split(' ')
+            .All(entry => table.UnchangedIndexes.TryGetValue(OidOf(entry), out bool checksOrder) && !checksOrder);
 
     private bool PassesAmcheck(TableDigest table, string oid)
     {

@@ -13,15 +13,20 @@ internal sealed class PageComparison(ServerPair servers, DigestPair pair)
     // Hashing a smaller table and checking its indexes takes little time.
     private const long SmallestTable = 8 << 20;
 
+    // Unless there are more of those than this.
+    private const int MostSmallTables = 1000;
+
     // Equal bytes do not show that both versions read them alike, so every such block is hashed.
     private const int SampleInterval = 256;
 
     private static readonly TimeSpan OpenTransactionTimeout = TimeSpan.FromSeconds(1);
 
+    private readonly long _smallest = pair.Source.Tables.Count() > MostSmallTables ? 1 : SmallestTable;
+
     /// <summary>Both servers must have been refreshed.</summary>
     public void Run()
     {
-        long bytes = pair.Source.Tables.Where(IsLarge).Sum(table => table.Bytes);
+        long bytes = pair.Source.Tables.Where(IsCompared).Sum(table => table.Bytes);
         if (bytes == 0 || RelationFiles.Open(servers, bytes, (0.9, 0.94), Track) is not { } files)
             return;
         // The commit of a transaction that is older than the tracker has its tables read in full.
@@ -35,10 +40,9 @@ internal sealed class PageComparison(ServerPair servers, DigestPair pair)
         Track();
         // From here on, a write is either in the files, or the next refresh gets it from the WAL.
         Concurrently.Run(() => servers.Source.Execute("CHECKPOINT"), () => servers.Target.Execute("CHECKPOINT"));
-        (Dictionary<TableDigest, Relation[]> originals, Dictionary<TableDigest, Relation[]> copies) = (
-            Describe(pair.Source),
-            Describe(pair.Target)
-        );
+        Dictionary<TableDigest, Relation[]> originals = [],
+            copies = [];
+        Concurrently.Run(() => originals = Describe(pair.Source), () => copies = Describe(pair.Target));
         (TableDigest Source, TableDigest Target)[] tables =
         [
             .. from databases in pair.Source.Databases.Zip(pair.Target.Databases)
@@ -53,16 +57,16 @@ internal sealed class PageComparison(ServerPair servers, DigestPair pair)
         pair.OnBoth(server => server.Refresh());
     }
 
-    private static bool IsLarge(TableDigest table) => ServerDigest.IsUnread(table) && table.Bytes >= SmallestTable;
+    private bool IsCompared(TableDigest table) => ServerDigest.IsUnread(table) && table.Bytes >= _smallest;
 
     private static (string, Role, string) Identify(Relation relation) => (relation.Oid, relation.Role, relation.Layout);
 
-    private static Dictionary<TableDigest, Relation[]> Describe(ServerDigest server)
+    private Dictionary<TableDigest, Relation[]> Describe(ServerDigest server)
     {
         Dictionary<TableDigest, Relation[]> described = [];
         server.ForEach(database =>
         {
-            Dictionary<long, TableDigest> large = database.Tables.Values.Where(IsLarge).ToDictionary(t => (long)t.Table.Oid);
+            Dictionary<long, TableDigest> large = database.Tables.Values.Where(IsCompared).ToDictionary(t => (long)t.Table.Oid);
             if (large.Count == 0)
                 return;
             List<Relation> relations = database.Session.Query(
@@ -102,7 +106,10 @@ internal sealed class PageComparison(ServerPair servers, DigestPair pair)
             paths[Role.Toast].Count() == 2 && paths[Role.Toast].All(toast => files.AreEqual(toast.Source, toast.Target));
         bool isEqual = hasEqualToast || !paths.Contains(Role.Toast);
         Digest? Share(long block, ReadOnlySpan<byte> bytes) =>
-            block % SampleInterval != 0 && HeapPage.Read(bytes) is { } page && (hasEqualToast || !page.HasToast)
+            source.Bytes >= SmallestTable
+            && block % SampleInterval != 0
+            && HeapPage.Read(bytes) is { } page
+            && (hasEqualToast || !page.HasToast)
                 ? Digest.OfShared(block, page.Rows)
                 : null;
         foreach (ComparedPart part in files.Compare(table.Source, table.Target, Share))

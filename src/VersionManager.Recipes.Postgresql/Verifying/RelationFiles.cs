@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
 using VersionManager.Kernel.Files;
 using VersionManager.Recipes.Hooks;
@@ -12,21 +13,25 @@ internal sealed class RelationFiles
 {
     private const int BufferBytes = 256 << 10;
 
+    private static readonly TimeSpan CallInterval = TimeSpan.FromMilliseconds(200);
+
     private readonly (string Source, string Target) _data;
     private readonly int _blockSize;
     private readonly long _segmentBlocks;
+    private readonly bool _hasChecksums;
     private readonly int _jobs;
     private readonly CopyMeter _meter;
     private readonly Action? _afterPart;
+    private long _lastCall = Stopwatch.GetTimestamp();
 
     private RelationFiles(ServerPair servers, CopyMeter meter, Action? afterPart)
     {
         _data = (servers.DataOf(servers.Source), servers.DataOf(servers.Target));
         (_jobs, _meter, _afterPart) = (servers.Options.CopyJobs, meter, afterPart);
         using Session session = servers.Source.Open();
-        (_blockSize, _segmentBlocks) = session.Query(
-            "SELECT database_block_size, blocks_per_segment FROM pg_control_init()",
-            row => (row.GetInt32(0), row.GetInt32(1))
+        (_blockSize, _segmentBlocks, _hasChecksums) = session.Query(
+            "SELECT database_block_size, blocks_per_segment, data_page_checksum_version FROM pg_control_init()",
+            row => (row.GetInt32(0), row.GetInt32(1), row.GetInt32(2) != 0)
         )[0];
     }
 
@@ -37,7 +42,7 @@ internal sealed class RelationFiles
     /// <param name="servers">The source and its copy.</param>
     /// <param name="bytes">An estimate of what will be compared, for the progress.</param>
     /// <param name="part">See <see cref="CopyMeter.Part"/>.</param>
-    /// <param name="afterPart">Runs on the caller's thread, after every few hundred megabytes.</param>
+    /// <param name="afterPart">Runs on the caller's thread, a few times a second.</param>
     public static RelationFiles? Open(ServerPair servers, long bytes, (double From, double To) part, Action? afterPart = null)
     {
         if (!HasFilesOf(servers, servers.Source) || !HasFilesOf(servers, servers.Target))
@@ -49,7 +54,7 @@ internal sealed class RelationFiles
 
     /// <param name="source">The result of pg_relation_filepath on the source.</param>
     /// <param name="target">That on the target.</param>
-    public bool AreEqual(string source, string target) => Compare(source, target, (_, _) => null).All(part => part.IsEqual);
+    public bool AreEqual(string source, string target) => Compare(source, target, read: null).All(part => part.IsEqual);
 
     /// <summary>Like <see cref="AreEqual"/>, for a fork that neither server need have.</summary>
     public bool AreEqualOrMissing(string source, string target) =>
@@ -57,7 +62,10 @@ internal sealed class RelationFiles
         || AreEqual(source, target);
 
     /// <summary>Returns the relation part by part, each with what the reader has made of its equal pages.</summary>
-    public IEnumerable<ComparedPart> Compare(string source, string target, PageReader read)
+    /// <param name="source">The result of pg_relation_filepath on the source.</param>
+    /// <param name="target">That on the target.</param>
+    /// <param name="read">For a table whose other pages the caller hashes. Hint bits are then no difference.</param>
+    public IEnumerable<ComparedPart> Compare(string source, string target, PageReader? read)
     {
         // A tablespace's link names a path of its own server's guest.
         if (!source.StartsWith("base/", StringComparison.Ordinal) || !target.StartsWith("base/", StringComparison.Ordinal))
@@ -82,14 +90,18 @@ internal sealed class RelationFiles
                 Concurrently.ForEach([.. ranges.Index()], _jobs, each =>
                     parts[each.Index] = Compare(original, copy, each.Item, segment * _segmentBlocks, read)
                 );
-                _afterPart?.Invoke();
+                if (Stopwatch.GetElapsedTime(_lastCall) > CallInterval)
+                {
+                    _afterPart?.Invoke();
+                    _lastCall = Stopwatch.GetTimestamp();
+                }
                 yield return new(parts.All(part => part.IsEqual), [.. parts.SelectMany(part => part.Pages)]);
             }
         }
     }
 
-    // pg_control starts with the system identifier, which pg_upgrade does not keep.
-    private static bool HasFilesOf(ServerPair servers, Server server)
+    /// <summary>pg_control starts with the system identifier, which pg_upgrade does not keep.</summary>
+    public static bool HasFilesOf(ServerPair servers, Server server)
     {
         string control = Path.Join(servers.DataOf(server), "global", "pg_control");
         return FileSystemCalls.IsReadable(control)
@@ -97,7 +109,7 @@ internal sealed class RelationFiles
             && $"{BitConverter.ToUInt64(bytes)}" == server.SystemIdentifier();
     }
 
-    private ComparedPart Compare(string original, string copy, FileRange range, long firstBlock, PageReader read)
+    private ComparedPart Compare(string original, string copy, FileRange range, long firstBlock, PageReader? read)
     {
         List<(long, Digest)> pages = [];
         long equal = 0;
@@ -113,11 +125,15 @@ internal sealed class RelationFiles
                 for (int at = 0; at + _blockSize <= count; at += _blockSize)
                 {
                     ReadOnlySpan<byte> page = buffer.AsSpan(at, _blockSize);
-                    if (!page.SequenceEqual(buffer.AsSpan(BufferBytes + at, _blockSize)))
-                        continue;
-                    equal += _blockSize;
+                    ReadOnlySpan<byte> other = buffer.AsSpan(BufferBytes + at, _blockSize);
                     long block = firstBlock + (offset + at) / _blockSize;
-                    if (read(block, page) is Digest digest)
+                    // A damaged page is left to the servers, which report it.
+                    if (_hasChecksums && !PageChecksum.IsValid(page, block))
+                        continue;
+                    bool isSame = page.SequenceEqual(other);
+                    if (isSame || (read is not null && HeapPage.DifferOnlyInHints(page, other)))
+                        equal += _blockSize;
+                    if (isSame && read?.Invoke(block, page) is Digest digest)
                         pages.Add((block, digest));
                 }
             }
@@ -136,6 +152,6 @@ internal sealed class RelationFiles
 }
 
 /// <summary>Consecutive blocks of a relation.</summary>
-/// <param name="IsEqual">Whether both servers have the same bytes in all of them.</param>
+/// <param name="IsEqual">Whether both servers have the same bytes in all of them, except for a table's hint bits.</param>
 /// <param name="Pages">The results of a <see cref="RelationFiles.PageReader"/>, in ascending order.</param>
 internal sealed record ComparedPart(bool IsEqual, List<(long Block, Digest Digest)> Pages);

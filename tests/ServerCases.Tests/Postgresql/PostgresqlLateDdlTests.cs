@@ -11,11 +11,26 @@ public sealed class PostgresqlLateDdlTests(PostgresqlLateDdlTests.Story story) :
     }
 
     [Fact]
+    public void Trial_TableThatIsMissingOnlyDuringTheComparison_IsNoDifference() =>
+        story.AssertContains("missing in trial", "met DDL");
+
+    [Fact]
+    public void Precopy_TableDroppedBeforeItIsDumped_NamesThatDdl() => story.AssertFailed("dropped", "DROP TABLE public.job");
+
+    [Fact]
     public void Precopy_FunctionReplacedAfterTheSnapshot_RestoresNothing()
     {
         story.AssertFailed("replaced", "CREATE FUNCTION app.count");
         story.AssertLines("restore ran");
     }
+
+    [Fact]
+    public void Check_TableReplacedWhileItIsExamined_ExaminesAgain() =>
+        story.AssertContains("replaced in check", "Copies 2 databases");
+
+    [Fact]
+    public void Precopy_TableReplacedWhileItIsPublished_NamesThatDdl() =>
+        story.AssertFailed("replaced in precopy", "TABLE public.job");
 
     [Fact]
     public void RowLoads_RenameAndRevokeAfterTheSnapshot_ChangeNothing() =>
@@ -87,6 +102,26 @@ public sealed class PostgresqlLateDdlTests(PostgresqlLateDdlTests.Story story) :
             await RecordSqlAsync("trial's DDL", "SELECT is_called FROM app.runs");
             Record("trial ran", PostgresqlForeignCodeTests.Told(Newer.Log));
 
+            Cutover racing = Application.BeginCutover("2.0");
+            await RecordReplacementAsync(racing, "check", "ACCESS EXCLUSIVE");
+            await racing.RunAsync("check");
+            await RecordReplacementAsync(racing, "precopy", "SHARE UPDATE EXCLUSIVE");
+            await racing.AbortAsync();
+
+            await Older.SqlAsync("ALTER TABLE job OWNER TO app");
+            Cutover dropped = await BeginAsync("--section=pre-data", "DROP TABLE IF EXISTS public.job", "");
+            await dropped.RunAsync("check");
+            Record("dropped", (await dropped.TryRunAsync("precopy"))[0]);
+            await dropped.AbortAsync();
+
+            Cutover missing = await BeginAsync(
+                "--schema-only",
+                "",
+                "DROP TABLE app.job",
+                "CREATE TABLE IF NOT EXISTS app.job ()"
+            );
+            Record("missing in trial", (await missing.TryRunAsync("check"))[0]);
+
             await Older.SqlAsync(Domain);
             Cutover replaced = await BeginAsync(
                 "--section=pre-data",
@@ -112,12 +147,35 @@ public sealed class PostgresqlLateDdlTests(PostgresqlLateDdlTests.Story story) :
             await RecordSqlAsync("planted", "SELECT count(*), to_regclass('app.planted') FROM app.plain");
         }
 
-        private async Task<Cutover> BeginAsync(string option, string before, string after)
+        private async Task<Cutover> BeginAsync(string option, string before, string after, string beforeSnapshot = "")
         {
-            await Newer.RunAsync(["sh", $"{Psql.Folder}/late-ddl.sh", Programs.Newer(), option, before, after]);
+            await Newer.RunAsync(["sh", $"{Psql.Folder}/late-ddl.sh", Programs.Newer(), option, before, after, beforeSnapshot]);
             Cutover cutover = Application.BeginCutover("2.0");
             cutover.Variables["POSTGRES_BIN"] = "/tmp/late";
             return cutover;
+        }
+
+        // Runs a phase, and replaces a table once that waits for its lock.
+        private async Task RecordReplacementAsync(Cutover cutover, string phase, string lockMode)
+        {
+            await using RunningCommand migration = Older.StartSql(
+                $"""
+                CREATE TABLE IF NOT EXISTS job (id int PRIMARY KEY);
+                BEGIN;
+                LOCK job IN {lockMode} MODE;
+                SELECT 'locked';
+                DO $$BEGIN
+                    WHILE NOT EXISTS (SELECT FROM pg_locks WHERE relation = 'job'::regclass AND NOT granted) LOOP
+                        PERFORM pg_sleep(0.005);
+                    END LOOP;
+                END$$;
+                DROP TABLE job;
+                CREATE TABLE job (id int PRIMARY KEY);
+                COMMIT;
+                """
+            );
+            await migration.WaitForOutputAsync("locked");
+            Record($"replaced in {phase}", (await cutover.TryRunAsync(phase))[0]);
         }
 
         private async Task RecordLoadAsync()

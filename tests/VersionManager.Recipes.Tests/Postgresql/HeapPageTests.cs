@@ -34,6 +34,25 @@ public sealed class HeapPageTests
         Assert.Null(HeapPage.Read(page));
     }
 
+    [Theory]
+    [InlineData(0, 0xFF, true)] // the WAL position
+    [InlineData(8, 0xFF, true)] // the checksum
+    [InlineData(20, 0xFF, true)] // the oldest transaction to prune
+    [InlineData(8192 - 32 + 21, 0x0F, true)] // a row's hints
+    [InlineData(8192 - 32 + 21, 0x10, false)] // its other flags
+    [InlineData(8192 - 32 + 20, 0x01, false)]
+    [InlineData(8192 - 1, 0x01, false)] // its data
+    [InlineData(10, 0x04, false)] // all rows are visible
+    [InlineData(25, 0x80, false)] // a line pointer's state
+    [InlineData(13, 0x80, false)] // their end
+    public void DifferOnlyInHints_FlippedBits_AreIgnoredOnlyInHints(int at, byte bits, bool expected)
+    {
+        byte[] page = PageWith(Frozen, Frozen);
+        page[at] ^= bits;
+
+        Assert.Equal(expected, HeapPage.DifferOnlyInHints(PageWith(Frozen, Frozen), page));
+    }
+
     // The last line pointer is unused.
     private static byte[] PageWith(params int[] rows)
     {

@@ -93,7 +93,7 @@ public sealed class PostgresqlCatalogTests
     [Theory]
     [InlineData("Logical", false, 100, 200, "Copies 4 databases (100 MB) from PostgreSQL 15 to 18")]
     [InlineData("Logical", false, 5000, 6024, "Copies")]
-    [InlineData("Physical", false, 100, 110, "with pg_basebackup")]
+    [InlineData("Physical", false, 100, 110, "with a file copy")]
     [InlineData("Physical", true, 100, 0, "Completes the copy")]
     [InlineData("Followed", false, 100, 0, "Completes the reverse")]
     public void Server_Method_DecidesTheSpace(string method, bool isFinished, long size, long needed, string note)

@@ -115,6 +115,18 @@ public sealed class PostgresqlMirrorTests : IDisposable
     }
 
     [Fact]
+    public void Pass_EmptyCopy_GetsFilesOfSeveralRanges()
+    {
+        byte[] content = new byte[(33 << 20) + 5];
+        new Random(1).NextBytes(content);
+        File.WriteAllBytes($"{_folder}/source/5/100", content);
+
+        new DataMirror([($"{_folder}/source", $"{_folder}/copy")], []) { IsEmpty = true }.Pass(changes: null, meter: null);
+
+        AssertEqual("100");
+    }
+
+    [Fact]
     public void Pass_LinkToAFile_IsRefusedByName()
     {
         File.CreateSymbolicLink($"{_folder}/source/5/100", "/etc/hostname");

@@ -275,7 +275,7 @@ public sealed class PostgresqlUpgradeTests
                 File.CreateSymbolicLink($"{programs}/{name}", "/bin/cat");
             var hook = new Hook(new Dictionary<string, string>(), TextWriter.Null);
             DatabaseUpgradePlan plan = Plan with { ToPrograms = programs.FullName };
-            var preflight = new Preflight(hook, plan, Debian.Process, Debian.Server, isOfSuite: false);
+            var preflight = new Preflight(hook, plan, Debian.Process, Debian.Server, isOfSuite: false, staysManaged: false);
 
             HookException error = Assert.Throws<HookException>(preflight.Run);
 

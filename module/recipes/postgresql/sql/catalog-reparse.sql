@@ -6,6 +6,9 @@ CREATE SCHEMA vmproxy_cutover_probe AUTHORIZATION vmproxy_cutover_probe;
 DO $$
 BEGIN
     EXECUTE concat(
+        -- forbid-ddl.sql would reject the role's statements. Nothing of them lasts, and no other session sees this change.
+        (SELECT string_agg(format('ALTER EVENT TRIGGER %I DISABLE;', evtname), '') FROM pg_event_trigger
+        WHERE evtname ~ '^vmproxy_.*_guard$'),
         (SELECT string_agg(format('GRANT USAGE ON SCHEMA %I TO vmproxy_cutover_probe;', nspname), '') FROM pg_namespace
         WHERE nspname !~ '^pg_' AND NOT has_schema_privilege('vmproxy_cutover_probe', oid, 'USAGE')),
         (SELECT string_agg(format('GRANT USAGE ON TYPE %s TO vmproxy_cutover_probe;', oid::regtype), '') FROM pg_type

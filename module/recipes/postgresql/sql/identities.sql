@@ -6,28 +6,33 @@ CREATE VIEW vmproxy_cutover.published AS
 SELECT prrelid::regclass AS relation
 FROM pg_publication_rel WHERE prpubid = (SELECT oid FROM pg_publication WHERE pubname = 'vmproxy_cutover');
 
-CREATE FUNCTION vmproxy_cutover.lacks_identity(relation regclass) RETURNS boolean LANGUAGE sql AS $$
-    SELECT relreplident <> 'f' AND pg_get_replica_identity_index(oid) IS NULL FROM pg_class WHERE oid = relation
-$$;
+-- The routines that run for every table are in PL/pgSQL, which keeps its plans.
+CREATE FUNCTION vmproxy_cutover.lacks_identity(relation regclass) RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN (SELECT relreplident <> 'f' AND pg_get_replica_identity_index(oid) IS NULL FROM pg_class WHERE oid = relation);
+END $$;
 
 -- Before 12.11, 13.7 and 14.3, an UPDATE does not log an unchanged key that is stored out of line, and the target misses the row.
-CREATE FUNCTION vmproxy_cutover.can_omit_key(relation regclass) RETURNS boolean LANGUAGE sql AS $$
-    SELECT current_setting('server_version_num')::int <@ ANY (
+CREATE FUNCTION vmproxy_cutover.can_omit_key(relation regclass) RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN current_setting('server_version_num')::int <@ ANY (
         ARRAY[int4range(120000, 120011), int4range(130000, 130007), int4range(140000, 140003)]
     ) AND EXISTS (
         SELECT FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey)
-        WHERE indexrelid = pg_get_replica_identity_index(relation) AND attstorage <> 'p')
-$$;
+        WHERE indexrelid = pg_get_replica_identity_index(relation) AND attstorage <> 'p');
+END $$;
 
 -- Hides a table's entry in the publication, or with null all, if hide.sql has hidden the publication. No command makes an entry a
 -- member of an extension. That replaces its dependency on the table.
-CREATE PROCEDURE vmproxy_cutover.hide(relation regclass) LANGUAGE sql AS $$
+CREATE PROCEDURE vmproxy_cutover.hide(relation regclass) LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off AS $$
+BEGIN
     UPDATE pg_depend d SET refclassid = member.refclassid, refobjid = member.refobjid, deptype = 'e'
     FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid
         JOIN pg_depend member ON (member.classid, member.objid, member.deptype) = (p.tableoid, p.oid, 'e')
     WHERE (d.classid, d.objid, d.refclassid) = (r.tableoid, r.oid, 'pg_class'::regclass) AND pubname = 'vmproxy_cutover'
-        AND prrelid BETWEEN coalesce(relation::oid, 0) AND coalesce(relation::oid, 4294967295::oid)
-$$;
+        AND prrelid BETWEEN coalesce(relation::oid, 0) AND coalesce(relation::oid, 4294967295::oid);
+END $$;
 
 -- So DROP TABLE leaves the entry, and the event trigger removes it.
 CREATE PROCEDURE vmproxy_cutover.forget_dropped() LANGUAGE sql AS $$

@@ -27,7 +27,6 @@ WHERE :'stops_on_error' AND oid IN (SELECT relation FROM vmproxy_cutover.foreign
     AND NOT (:'applies_as_owners' AND vmproxy_cutover.owner_can_write(oid));
 
 -- The worker parses values with the settings of its owner, which override those of the database. The role has no password.
-SELECT 'CREATE ROLE vmproxy_cutover_apply SUPERUSER LOGIN' WHERE to_regrole('vmproxy_cutover_apply') IS NULL \gexec
 SELECT format('ALTER ROLE vmproxy_cutover_apply IN DATABASE %I SET %I = %L', current_database(), split_part(entry, '=', 1),
     substr(entry, strpos(entry, '=') + 1))
 FROM unnest(string_to_array(:'settings', E'\n')) entry \gexec
