@@ -15,7 +15,7 @@ internal static class ComposeParsers
     {
         string text = Encoding.Latin1.GetString(input);
         string[] lines = text.Split('\n');
-        _ = (UpgradeDecision.GuessImage(text, 18, 15), Status.Describe(lines));
+        _ = (UpgradeDecision.GuessImage(text, 18, 15), Status.Describe(lines), HoldPlan.Clients(lines, 5432).Count());
         string hosts = HoldPlan.WithoutPins(text, "tag") + "\n";
         if (HoldPlan.WithoutPins(hosts + HoldPlan.Pins(new("n", ["10.0.0.2"], lines, false), "tag", []), "tag") != hosts)
             throw new InvalidOperationException("A pinned name has changed the other lines.");

@@ -14,14 +14,16 @@ namespace VersionManager.Compose.Docker;
 internal sealed class ClientHold(Engine engine, string key)
 {
     private const int MostPlaceholders = 32;
-    private const int LargestHostsFile = 1 << 20;
 
-    // Go reads /etc/hosts again only after this time.
-    private static readonly TimeSpan HostsCache = TimeSpan.FromSeconds(5);
+    // Pins would point to the wrong address if the server crashed and got another, so they do not stay through a long copy.
+    private static readonly TimeSpan ShortCopy = TimeSpan.FromSeconds(30);
 
-    private readonly string _table = $"vmcompose_{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))[..12]}";
+    private readonly string _table = TableOf(key);
+    private readonly PinnedNames _names = new(engine, TableOf(key));
     private readonly Lock _gate = new();
-    private string _rules = "";
+    private IPEndPoint[] _own = [];
+    private IPEndPoint[] _published = [];
+    private ConnectionDrain? _drain;
     private bool _isHolding;
 
     private static Tool Nft => Host.Command(Host.Locate("nft") ?? "/usr/sbin/nft", "--file", "-");
@@ -48,19 +50,9 @@ internal sealed class ClientHold(Engine engine, string key)
     public List<string> Prepare(Container server, int port, Action<string> occupy)
     {
         List<string> warnings = [];
-        Task cached = Task.CompletedTask;
-        Container[] others = [.. engine.FindAll("status=running").Where(each => each.Id != server.Id)];
+        Task pinned = _names.Add(server);
         foreach (Endpoint endpoint in server.Endpoints)
         {
-            foreach (Container client in others.Where(each => each.IsIn(endpoint.Network)))
-            {
-                IEnumerable<string> taken = others
-                    .SelectMany(each => each.Endpoints)
-                    .Where(each => client.IsIn(each.Network))
-                    .SelectMany(each => each.Names);
-                if (EditHosts(client, text => $"{text.TrimEnd('\n')}\n{HoldPlan.Pins(endpoint, _table, taken)}"))
-                    cached = Task.Delay(HostsCache);
-            }
             JsonNode network = engine.Inspect("network", endpoint.Network)
                 ?? throw new HookException($"A network of {server.Name} was removed.");
             int gaps = endpoint.IsStatic ? 0 : CountGaps(network, IPAddress.Parse(endpoint.Addresses[0]));
@@ -70,27 +62,32 @@ internal sealed class ClientHold(Engine engine, string key)
                 Concurrently.ForEach([.. Enumerable.Range(0, gaps)], 4, _ => occupy(endpoint.Network));
         }
         IEnumerable<(string Address, int Port)> published = server.UsesHostNetwork ? [("", port)] : server.Published(port);
-        _rules = HoldPlan.Rules(
-            _table,
-            [.. server.Endpoints.SelectMany(each => each.Addresses).Select(each => new IPEndPoint(IPAddress.Parse(each), port))],
-            [
-                .. published.Select(each => new IPEndPoint(
-                    each.Address == "" ? IPAddress.Any : IPAddress.Parse(each.Address),
-                    each.Port
-                )),
-            ]
-        );
-        cached.Wait();
+        _own = [.. server.Addresses.Select(each => new IPEndPoint(IPAddress.Parse(each), port))];
+        _published =
+        [
+            .. published.Select(each => new IPEndPoint(
+                each.Address == "" ? IPAddress.Any : IPAddress.Parse(each.Address),
+                each.Port
+            )),
+        ];
+        pinned.Wait();
+        _drain = new(server.ProcessId, port, _own, _published);
         return warnings;
     }
 
+    /// <summary>Holds new connections, and lets those finish that have just started.</summary>
     public void Start()
     {
-        Nft.Run(_rules);
+        // Docker's proxy accepts a client before it connects to the container, and drops it when the container stops.
+        if (_own is [_, ..] && _published is [_, ..])
+        {
+            Nft.Run(HoldPlan.Rules(_table, _own, _published, admitsProxy: true));
+            _drain!.WaitForProxy();
+        }
+        Nft.Run(HoldPlan.Rules(_table, _own, _published));
         _isHolding = true;
         new Thread(Renew) { IsBackground = true }.Start();
-        // Clients that have just connected finish their login and a short transaction.
-        Thread.Sleep(250);
+        _drain!.WaitForNewConnections();
     }
 
     /// <summary>Lets clients connect.</summary>
@@ -103,13 +100,18 @@ internal sealed class ClientHold(Engine engine, string key)
         }
     }
 
-    /// <summary>Also undoes the names that this or an earlier process has pinned.</summary>
-    public void Release()
+    /// <summary>Undoes the names that this or an earlier process has pinned.</summary>
+    /// <param name="holdsAgain">Whether a hold follows the copy. After a short one, it then finds the names in place.</param>
+    public void Unpin(bool holdsAgain)
     {
-        Admit();
-        foreach (Container container in engine.FindAll())
-            EditHosts(container, text => HoldPlan.WithoutPins(text, _table));
+        if (holdsAgain)
+            _ = _names.RemoveLaterAsync(ShortCopy);
+        else
+            _names.Remove();
     }
+
+    private static string TableOf(string key) =>
+        $"vmcompose_{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))[..12]}";
 
     private static int CountGaps(JsonNode network, IPAddress server)
     {
@@ -144,40 +146,13 @@ internal sealed class ClientHold(Engine engine, string key)
                 {
                     if (!_isHolding)
                         return;
-                    Nft.Run(_rules);
+                    Nft.Run(HoldPlan.Rules(_table, _own, _published));
                 }
             }
         }
         catch (HookException)
         {
             // The rules expire, and clients get errors instead of waiting. The source stays read-only.
-        }
-    }
-
-    // The container has this file mounted, so it must keep its inode. A file from outside Docker's folder is the operator's own.
-    private bool EditHosts(Container container, Func<string, string> edit)
-    {
-        string path = container.HostsFile;
-        if (!path.IsBelow(engine.Root) || Path.GetFileName(Path.GetDirectoryName(path)) != container.Id)
-            return false;
-        try
-        {
-            using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite);
-            byte[] bytes = new byte[LargestHostsFile];
-            int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            string text = RawText.Encoding.GetString(bytes, 0, length);
-            string edited = edit(text);
-            if (length == LargestHostsFile || edited == text)
-                return false;
-            file.Position = 0;
-            file.Write(RawText.Encoding.GetBytes(edited));
-            file.SetLength(edited.Length);
-            return true;
-        }
-        catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
-        {
-            // The container has been removed.
-            return false;
         }
     }
 }

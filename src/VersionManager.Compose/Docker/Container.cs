@@ -29,6 +29,8 @@ internal sealed class Container(JsonNode node)
 
     public bool IsRunning => (string?)node["State"]!["Status"] == "running";
 
+    public int ProcessId => (int)node["State"]!["Pid"]!;
+
     public long StartedAt => UnixSeconds(node["State"]!["StartedAt"]);
 
     public string[] Command => Texts(node["Config"]!["Cmd"]);
@@ -81,6 +83,8 @@ internal sealed class Container(JsonNode node)
             [.. Texts(network["Aliases"]).Union(Texts(network["DNSNames"])).Union([Name])],
             (string?)network["IPAMConfig"]?["IPv4Address"] is [_, ..]
         );
+
+    public HashSet<string> Addresses => [.. Endpoints.SelectMany(each => each.Addresses)];
 
     /// <summary>In the form that a service has them, without what Compose and Docker have added.</summary>
     public Attachments Attachments(Service service)

@@ -21,10 +21,11 @@ internal static partial class HoldPlan
     /// <param name="table">The tables' name.</param>
     /// <param name="own">The container's addresses.</param>
     /// <param name="published">The host's addresses that lead there, which may be wildcards.</param>
-    public static string Rules(string table, IPEndPoint[] own, IPEndPoint[] published)
+    /// <param name="admitsProxy">Whether the host's own processes can still reach the container's addresses.</param>
+    public static string Rules(string table, IPEndPoint[] own, IPEndPoint[] published, bool admitsProxy = false)
     {
         static string Match(IPEndPoint to) =>
-            to.Address.Equals(IPAddress.Any) || to.Address.Equals(IPAddress.IPv6Any) ? "fib daddr type local"
+            IsWildcard(to) ? "fib daddr type local"
             : to.AddressFamily == AddressFamily.InterNetwork ? $"ip daddr {to.Address}"
             : $"ip6 daddr {to.Address}";
         static string Chain(string hook, IEnumerable<IPEndPoint> targets) =>
@@ -37,10 +38,23 @@ internal static partial class HoldPlan
         IPEndPoint[] all = [.. own, .. published];
         return Removal(table)
             + $"table bridge {table} {{\n{live}{Chain("prerouting", own)}}}\n"
-            + $"table inet {table} {{\n{live}{Chain("prerouting", all)}{Chain("output", all)}}}\n";
+            + $"table inet {table} {{\n{live}{Chain("prerouting", all)}{Chain("output", admitsProxy ? published : all)}}}\n";
     }
 
-    /// <summary>Lines of /etc/hosts, because Docker's DNS forgets a stopped container.</summary>
+    /// <summary>The host's connections at the published ports, less its connections to the container.</summary>
+    /// <remarks>Programs of the host that use the container's own address make it negative.</remarks>
+    public static int ProxyBacklog((IPEndPoint Local, IPEndPoint Remote)[] open, IPEndPoint[] own, IPEndPoint[] published) =>
+        open.Count(each => published.Any(to => to.Equals(each.Local) || (IsWildcard(to) && to.Port == each.Local.Port)))
+        - open.Count(each => own.Contains(each.Remote));
+
+    /// <summary>The remote ends of a port's established connections, in the rows of /proc/net/tcp.</summary>
+    public static IEnumerable<string> Clients(IEnumerable<string> rows, int port) =>
+        from row in rows
+        let fields = row.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        where fields is [_, var local, _, "01", ..] && local.EndsWith($":{port:X4}", StringComparison.Ordinal)
+        select fields[2];
+
+    /// <summary>Lines of /etc/hosts.</summary>
     /// <param name="endpoint">The server in one of the client's networks.</param>
     /// <param name="tag">Marks the lines.</param>
     /// <param name="taken">The names of the client's other neighbours. Another project may also have a service db.</param>
@@ -63,6 +77,8 @@ internal static partial class HoldPlan
         (long first, long own) = (Number(range.BaseAddress) + 1, Number(server));
         return (int)Math.Max(0, own - first - used.Select(Number).Distinct().Count(number => number >= first && number < own));
     }
+
+    private static bool IsWildcard(IPEndPoint to) => to.Address.Equals(IPAddress.Any) || to.Address.Equals(IPAddress.IPv6Any);
 
     [GeneratedRegex(@"^[A-Za-z0-9_][A-Za-z0-9_.-]*\z")]
     private static partial Regex HostName();

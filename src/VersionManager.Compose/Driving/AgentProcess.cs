@@ -43,7 +43,7 @@ internal sealed class AgentProcess(Tool container, Func<Journal, Dictionary<stri
             if (response.Needs is not { } action)
                 return response.Error is null ? response : throw new HookException(response.Error);
             if (act is null)
-                throw new HookException($"A container of the upgrade has asked for {action} outside the pause.");
+                throw new HookException($"A container of the upgrade has asked for {action} outside a copy.");
             act(action);
             stop.ThrowIfCancellationRequested();
             _running.Write("\n");

@@ -68,14 +68,20 @@ internal sealed class Servers(Engine engine, Project project, Sidecars sidecars,
                 engine.Run("start", source.Id);
                 AwaitReady(engine.Find(source.Id)!, AgentCommand.ReadActiveStart, journal);
                 break;
-            case ContainerAction.StopTarget:
-                sidecars.StopServer();
-                break;
-            case ContainerAction.StartTarget:
-                // The converted copy has the extensions' jobs, and must stay as it is until it has been compared.
-                StartInactive(journal, "--max_worker_processes=0");
+            default:
+                Perform(action, journal);
                 break;
         }
+    }
+
+    /// <summary>Stops or starts the target, whose data is being replaced.</summary>
+    public void Perform(ContainerAction action, Journal journal)
+    {
+        if (action == ContainerAction.StopTarget)
+            sidecars.StopServer();
+        // A copy that is converted in the pause has the extensions' jobs, and must stay as it is until it has been compared.
+        else if (action == ContainerAction.StartTarget)
+            StartInactive(journal, journal.Converts ? ["--max_worker_processes=0"] : []);
     }
 
     public void SetRestartPolicy(Release release, string? policy)
@@ -99,7 +105,8 @@ internal sealed class Servers(Engine engine, Project project, Sidecars sidecars,
     }
 
     /// <summary>Also undoes the hold of an earlier process.</summary>
-    public void Release()
+    /// <param name="holdsAgain">Whether a hold of the same addresses follows the copy.</param>
+    public void Release(bool holdsAgain = false)
     {
         hold.Admit();
         if (_heldSince is long since)
@@ -108,7 +115,7 @@ internal sealed class Servers(Engine engine, Project project, Sidecars sidecars,
             terminal.Say($"  New connections waited up to {Pauses[^1].TotalSeconds:0.0} s");
         }
         _heldSince = null;
-        hold.Release();
+        hold.Unpin(holdsAgain);
         sidecars.Remove("placeholder");
     }
 

@@ -64,9 +64,9 @@ internal sealed class Upgrade(Project project, Workspace workspace, Servers serv
             );
         AgentProcess agent = sidecars.ServerAgent(journal, journal.Newer);
         servers.StartInactive(journal);
-        if (journal.Converts)
+        if (journal.RunsOlderPrograms)
             sidecars.ServerAgent(journal, journal.Source).Call(AgentCommand.ServePrograms, journal, stop: stop);
-        CallCopy(() => agent.Call(AgentCommand.Precopy, journal, stop: stop));
+        CallCopy(() => agent.Call(AgentCommand.Precopy, journal, action => servers.Perform(action, journal), stop));
         Reach("Copied");
 
         if (!project.IsUnchanged() || servers.Find(journal.Source) is not { IsRunning: true } serving)
@@ -173,7 +173,7 @@ internal sealed class Upgrade(Project project, Workspace workspace, Servers serv
         servers.Hold();
         servers.Perform(ContainerAction.StopSource, server, journal);
         servers.Perform(ContainerAction.StartSource, server, journal);
-        servers.Release();
+        servers.Release(holdsAgain: servers.Find(journal.Source)?.Addresses.SetEquals(server.Addresses) == true);
     }
 
     private Journal? Advance(Journal journal) =>

@@ -43,6 +43,9 @@ public sealed record ServerProfile(int Port, bool NeedsPassword, string[] Initdb
     /// <summary>The method without replication; null if the server cannot have one.</summary>
     public RestartPlan? Restart { get; init; }
 
+    /// <summary>Whether replication may start from a copy of the files, which needs the older image's programs.</summary>
+    public bool CopiesFiles { get; init; }
+
     public static readonly Rule ArchiveNeedsBaseBackup = Rule.Warning(
         Harm.None,
         "The WAL archive cannot restore across the switch.",
@@ -86,6 +89,17 @@ public sealed record Journal(string Id, string Volume, Release Source, Release T
 
     [JsonIgnore]
     public bool Converts => Restarts && IsForward;
+
+    /// <summary>Whether pg_upgrade may run, before the pause or in it.</summary>
+    [JsonIgnore]
+    public bool RunsOlderPrograms => Converts || (IsForward && UpgradeId is null && Profile is { CopiesFiles: true });
+
+    /// <summary>The recipe's option of that name.</summary>
+    [JsonIgnore]
+    public string CopyMethod =>
+        Restarts ? RestartPlan.Value
+        : RunsOlderPrograms ? Options.GetValueOrDefault(RestartPlan.Setting, "auto")
+        : "logical";
 
     /// <summary>That of the source's container, which a revert restores.</summary>
     public string? RestartPolicy { get; init; }

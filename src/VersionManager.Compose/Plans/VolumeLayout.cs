@@ -49,7 +49,7 @@ public sealed partial record VolumeLayout(string Root)
             ["VM_PREDECESSOR_SOCKET"] = DataOf(journal, journal.Older),
             ["PGDATA"] = DataOf(journal, journal.Newer),
             ["POSTGRES_BIN"] = journal.Newer.Facts.Bin,
-            [RestartPlan.Setting] = journal.Restarts ? RestartPlan.Value : "logical",
+            [RestartPlan.Setting] = journal.CopyMethod,
         };
         if (journal.Profile is { } profile)
             variables["POSTGRES_PORT"] = $"{profile.Port}";

@@ -17,6 +17,9 @@ Describe 'CurrentEngine' -Tag DataSafety -Skip:$lacksNewer {
     AfterAll { Remove-DockerHost }
 
     Context 'UpAndBack' { . "$PSScriptRoot/Compose/UpAndBack.ps1" -Tag CI }
+    Context 'PhysicalCopy' { . "$PSScriptRoot/Compose/PhysicalCopy.ps1" }
+    Context 'LateClient' { . "$PSScriptRoot/Compose/LateClient.ps1" }
+    Context 'PinnedNames' { . "$PSScriptRoot/Compose/PinnedNames.ps1" }
 }
 
 Describe 'Debian12Engine' -Tag DataSafety -Skip:$lacksNewer {

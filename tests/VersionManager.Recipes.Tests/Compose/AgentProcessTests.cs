@@ -8,7 +8,7 @@ namespace VersionManager.Recipes.Tests.Compose;
 public sealed class AgentProcessTests
 {
     [Fact]
-    public void Call_AgentAsksForAnActionOutsideThePause_Fails()
+    public void Call_AgentAsksForAnActionOutsideACopy_Fails()
     {
         const string Script = """s/.*"marker":"\([0-9a-f]*\)".*/\1{"needs":"StopSource"}/""";
         using var agent = new AgentProcess(Host.Command("sed", "--unbuffered", Script), _ => [], _ => { });
@@ -17,6 +17,6 @@ public sealed class AgentProcessTests
             agent.Call(AgentCommand.Precopy, stop: TestContext.Current.CancellationToken)
         );
 
-        Assert.Contains("StopSource outside the pause", error.Message, StringComparison.Ordinal);
+        Assert.Contains("StopSource outside a copy", error.Message, StringComparison.Ordinal);
     }
 }

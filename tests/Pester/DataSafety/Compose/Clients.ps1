@@ -38,10 +38,10 @@ networks: { inner: { internal: true } }
     }
 
     # Runs vmcompose. Returns its output, after checking what clients have seen.
-    function Assert-Step([string] $Arguments, [int] $Major, [int] $Pauses) {
+    function Assert-Step([string] $Arguments, [int] $Major, [int] $Pauses, [string] $Variables) {
         Wait-Write
         $before = @((Get-ClientLog) -match '^open failed').Count
-        Invoke-Project "vmcompose $Arguments 2>&1"
+        Invoke-Project "$Variables vmcompose $Arguments 2>&1"
         Wait-Write
         $log = Get-ClientLog
         $log -match '^new failed' | Should -BeNullOrEmpty
