@@ -1,6 +1,6 @@
 <#
 .SYNOPSIS
-    Measures Invoke-DatabaseUpgrade from Debian's PostgreSQL to 18, beside pg_upgradecluster.
+    Measures Invoke-DatabaseUpgrade beside pg_upgradecluster for PostgreSQL, and beside a restart for Redis.
 .DESCRIPTION
     Prints a Markdown report, and writes it to upgrade.md and every sample to upgrade.json. The method is in
     docs/internals/benchmarks.md. Needs root, micromamba, and the output of 'build.ps1 Build'.
@@ -9,9 +9,11 @@
 #>
 [CmdletBinding()]
 param(
-    # The sizes, as pgbench's scale of 15 MB each. 0 is an empty server, 'tables' has 5,000 tables, 'gin' two GIN
-    # indexes, and 'databases' 40 empty databases.
-    [string[]] $Scale = '0,50,500,tables,gin',
+    # The sizes, as pgbench's scale of 15 MB each, or shapes. 0 is an empty server, 'tables' has 5,000 tables, 'gin' two GIN
+    # indexes, 'databases' 40 empty databases, 'partitions' 1,000 partitions, and 'objects' 20,000 large objects. 'busy' is 50
+    # under pgbench. 'redis' has 5 million keys, as has 'redis-aof' with an append-only file, and 'redis-hash' has them as the
+    # fields of one key. 'tables:500' sets another number.
+    [string[]] $Scale = '0,gin,tables,databases,busy,200,500,redis',
 
     [ValidateRange(1, 100)]
     [int] $Rounds = 3,

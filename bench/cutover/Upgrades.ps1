@@ -1,47 +1,65 @@
-# Measures the whole upgrade of a stock cluster, by our command and by Debian's. All start from the same data.
+# Measures the whole upgrade of a stock server, by our command and by the offline tool. All runs start from the same data.
 
 function Measure-UpgradeBenchmark {
     param([string[]] $Scale, [int] $Rounds, [string] $Artifacts)
-    if (-not (Test-Micromamba)) { throw 'This benchmark needs micromamba, which installs PostgreSQL 18.' }
+    if (-not (Test-Micromamba)) { throw 'This benchmark needs micromamba, which installs the newer servers.' }
     $script:ProgressPreference = $script:WarningPreference = 'SilentlyContinue'
-    foreach ($each in $Scale * $Rounds) {
-        $demo = New-Demo -Application postgresql -Nodes 1 -TimeoutSeconds 300 -Artifacts $Artifacts -Json $true
+    foreach ($each in $Scale) {
+        $shape, $count = $each -split ':'
+        $server = $shape -like 'redis*' ? 'redis' : 'postgresql'
+        $demo = New-Demo -Application $server -Nodes 1 -TimeoutSeconds 300 -Artifacts $Artifacts -Json $true
         try {
             Start-DemoTestbed -Demo $demo -With @{ Systemd = $true }
             Import-Module (Get-DemoArtifact -Demo $demo -Path 'module/VersionManager/VersionManager.psd1')
-            $stock = Join-Path $PSScriptRoot '../../tests/Pester/DataSafety/DatabaseUpgrade/stock-host.sh'
-            $null = Invoke-HostScript -Node $demo.Hosts -Path $stock -Variable @{ NEWER = Get-ProgramFolder postgresql 2.0 }
-            $size = Invoke-UpgradeStep -Demo $demo -Step load -Value $each
-            # The link method comes last, because it spoils the old cluster.
-            $ours = 'Invoke-DatabaseUpgrade', 'Invoke-DatabaseUpgrade, restart'
-            foreach ($case in @('pg_upgradecluster -m upgrade') + $ours + 'pg_upgradecluster -m link') {
-                $null = Invoke-UpgradeStep -Demo $demo -Step reset
-                New-Sample -Table "$size" -Case $case -Values (Measure-WholeUpgrade -Demo $demo -Case $case)
+            $run = @{ Demo = $demo; Server = $server; Shape = $shape; Items = $count; Newer = Get-ProgramFolder $server 2.0 }
+            if ($server -eq 'postgresql') {
+                $stock = Join-Path $PSScriptRoot '../../tests/Pester/DataSafety/DatabaseUpgrade/stock-host.sh'
+                $null = Invoke-HostScript -Node $demo.Hosts -Path $stock -Variable @{ NEWER = $run.Newer }
+            }
+            $size = Invoke-UpgradeStep -Run $run -Step load
+            foreach ($case in Get-UpgradeCase -Run $run -Rounds $Rounds) {
+                $null = Invoke-UpgradeStep -Run $run -Step reset
+                $values = Measure-WholeUpgrade -Run $run -Case $case
+                [Console]::Error.WriteLine("$size, $case`: $(ConvertTo-Json $values -Compress)")
+                New-Sample -Table "$size" -Case $case -Values $values
             }
         }
         finally { Close-Demo -Demo $demo }
     }
 }
 
+function Get-UpgradeCase {
+    param([hashtable] $Run, [int] $Rounds)
+    if ($Run.Server -eq 'redis') { return ('restart', 'Invoke-DatabaseUpgrade') * $Rounds }
+    if ($Run.Shape -eq 'busy') { return , 'Invoke-DatabaseUpgrade' * $Rounds }
+    ('pg_upgradecluster -m upgrade', 'Invoke-DatabaseUpgrade') * $Rounds
+    if ($Run.Shape -eq '50') { 'Invoke-DatabaseUpgrade, restart' }
+    # The link method spoils the old cluster.
+    'pg_upgradecluster -m link'
+}
+
 function Invoke-UpgradeStep {
-    param([pscustomobject] $Demo, [string] $Step, [string] $Value)
-    Invoke-HostScript -Node $Demo.Hosts -Path "$PSScriptRoot/upgrade-steps.sh" -Variable @{ STEP = $Step; VALUE = $Value }
+    param([hashtable] $Run, [string] $Step, [string] $Method)
+    $variables = @{ STEP = $Step; SHAPE = $Run.Shape; COUNT = $Run.Items; METHOD = $Method; NEWER = $Run.Newer }
+    Invoke-HostScript -Node $Run.Demo.Hosts -Path "$PSScriptRoot/upgrade-$($Run.Server).sh" -Variable $variables
 }
 
 function Measure-WholeUpgrade {
-    param([pscustomobject] $Demo, [string] $Case)
-    $null = Invoke-UpgradeStep -Demo $Demo -Step watch
+    param([hashtable] $Run, [string] $Case)
+    $null = Invoke-UpgradeStep -Run $Run -Step watch
     $clock = [Diagnostics.Stopwatch]::StartNew()
-    $values = [ordered]@{ 'whole job (s)' = 0; 'clients wait (ms)' = 0; 'import' = 0; 'switch' = 0; 'export' = 0 }
+    $values = [ordered]@{ 'whole job (s)' = 0; 'longest wait (ms)' = 0; 'import' = 0; 'switch' = 0; 'export' = 0 }
     if ($Case -like 'Invoke-DatabaseUpgrade*') {
-        $options = $Case -like '*restart' ? @{ Setting = @{ POSTGRES_COPY_METHOD = 'restart' }; MaxPause = '10m' } : @{}
-        $output = $Demo.VmNodes | Invoke-DatabaseUpgrade -To 18 @options -Force -Verbose 4>&1 6>$null
+        $options = @{ To = $Run.Server -eq 'redis' ? $Run.Newer : '18' }
+        if ($Case -like '*restart') { $options += @{ Setting = @{ POSTGRES_COPY_METHOD = 'restart' }; MaxPause = '10m' } }
+        $output = $Run.Demo.VmNodes | Invoke-DatabaseUpgrade @options -Force -Verbose 4>&1 6>$null
         $output | Where-Object { "$_" -like '*: step *' } | ForEach-Object { [Console]::Error.WriteLine("$_") }
         foreach ($name in 'import', 'switch', 'export') { $values[$name] = $output[-1]."$($name)Pause".TotalMilliseconds }
     }
-    else { $null = Invoke-UpgradeStep -Demo $Demo -Step peer -Value $Case.Split(' ')[-1] }
+    else { $null = Invoke-UpgradeStep -Run $Run -Step peer -Method $Case.Split(' ')[-1] }
     $values['whole job (s)'] = $clock.Elapsed.TotalSeconds
-    $longest = [double](Invoke-UpgradeStep -Demo $Demo -Step report)
-    $values['clients wait (ms)'] = $values.import ? $values.import + $values.switch + $values.export : $longest
+    $longest, $throughput = Invoke-UpgradeStep -Run $Run -Step report
+    $values['longest wait (ms)'] = [double]$longest
+    if ($throughput) { $values['throughput (%)'] = [double]$throughput }
     $values
 }
