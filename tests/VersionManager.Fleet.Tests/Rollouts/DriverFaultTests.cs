@@ -94,6 +94,38 @@ public sealed class DriverFaultTests
     }
 
     [Theory]
+    [InlineData(40, RolloutState.Completed)]
+    [InlineData(70, RolloutState.RolledBack)]
+    public void Start_DaemonOfTheCanaryRestartsSlowly_WaitsForAMinute(int seconds, RolloutState expected)
+    {
+        var fleet = new ModelFleet(Options);
+        Task<AppRollout> run = new ModelShell(fleet).Driver().StartAsync(Token);
+        fleet.Until(() => fleet.Nodes[0].Active == Fleets.New);
+        fleet.Nodes[0].IsDaemonStopped = true;
+        fleet.Pass(seconds);
+        fleet.Nodes[0].IsDaemonStopped = false;
+
+        Assert.Equal(expected, fleet.Finish(run).State);
+    }
+
+    [Fact]
+    public void Start_CanaryIsSilentAfterARestart_RollsBackWithinTheShortTimeout()
+    {
+        var fleet = new ModelFleet(Options with { Times = new(Observe: 300) });
+        _ = new ModelShell(fleet).Driver().StartAsync(Token);
+        fleet.Until(() => fleet.Nodes[0].Active == Fleets.New);
+        fleet.Nodes[0].IsDaemonStopped = true;
+        fleet.Pass(5);
+        fleet.Nodes[0].IsDaemonStopped = false;
+        fleet.Pass(5);
+
+        fleet.Nodes[0].IsPartitioned = true;
+        fleet.Pass(20);
+
+        Assert.True(fleet.Latest.Open().IsAborted);
+    }
+
+    [Theory]
     [MemberData(nameof(Seeds))]
     public void Operators_UnderPartitionsAndRestarts_Converge(int seed)
     {

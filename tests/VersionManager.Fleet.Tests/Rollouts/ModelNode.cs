@@ -19,6 +19,7 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
     public string? Failure { get; private set; }
     public Version Active { get; private set; } = Fleets.Old;
     public bool IsPartitioned { get; set; }
+    public bool IsDaemonStopped { get; set; }
     public bool Crashes { get; set; }
     public bool ReturnsErrors { get; set; }
     public bool DeniesAccess { get; set; }

@@ -135,6 +135,8 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
             cancellation.ThrowIfCancellationRequested();
             if (isLost)
                 throw new NodeException(NodeErrorKind.TimedOut, node.Name, "No response.");
+            if (node.IsDaemonStopped)
+                throw new NodeException(NodeErrorKind.DaemonNotRunning, node.Name, "The daemon does not respond.");
         }
     }
 

@@ -8,6 +8,14 @@ namespace VersionManager.Fleet.Tests.Rollouts;
 
 public sealed class PlannerTests
 {
+    [Fact]
+    public void Plan_OnlyNodesThatMissedTheLatestRollout_OutranksIt()
+    {
+        RolloutRecord missed = Fleets.Of(3).Plan(Fleets.Web, new()) with { Number = 4, Version = new(1, 5) };
+
+        Assert.Equal(5, (Fleets.Of(1) with { Latest = missed }).Plan(Fleets.Web, new()).Number);
+    }
+
     [Theory]
     [InlineData("", "", "n1 | n2 n3 n4 n5 n6")]
     [InlineData("2", "1 2", "n1 n2 | n3 | n4 n5 | n6")]

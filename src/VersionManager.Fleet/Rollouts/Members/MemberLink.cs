@@ -7,11 +7,15 @@ internal sealed class MemberLink(string name, IRolloutNode node, SharedRecord sh
 {
     // Longer than the lease plus a poll: a shell that is cut off loses the lock before it blames the nodes.
     private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
+
+    // As long as Install-VmNode waits: on a busy host, a daemon takes longer to restart than the outage timeout.
+    private static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly object _lock = new();
     private volatile View? _view;
     private volatile Exception? _error;
+    private volatile bool _isRestarting;
     private long _lastInSync = clock.GetTimestamp();
 
     public string Name => name;
@@ -30,7 +34,8 @@ internal sealed class MemberLink(string name, IRolloutNode node, SharedRecord sh
     public Exception? Error => _error;
 
     /// <summary>Whether it has been silent, or has not stored the record, for too long.</summary>
-    public bool IsUnreachable => clock.GetElapsedTime(Interlocked.Read(ref _lastInSync)) > OutageTimeout;
+    public bool IsUnreachable =>
+        clock.GetElapsedTime(Interlocked.Read(ref _lastInSync)) > (_isRestarting ? RestartTimeout : OutageTimeout);
 
     /// <summary>Long-polls until cancelled.</summary>
     public async Task FollowAsync(CancellationToken cancellation)
@@ -71,6 +76,9 @@ internal sealed class MemberLink(string name, IRolloutNode node, SharedRecord sh
         catch (Exception error) when (!cancellation.IsCancellationRequested)
         {
             _error = error;
+            // The host responds, and its guests keep serving. A member that already counts as unreachable stays so.
+            if (error is NodeException { Kind: NodeErrorKind.DaemonNotRunning } && HasResponded && !IsUnreachable)
+                _isRestarting = true;
             await changed.SleepAsync(RetryInterval, cancellation).ConfigureAwait(false);
             return null;
         }
@@ -87,6 +95,7 @@ internal sealed class MemberLink(string name, IRolloutNode node, SharedRecord sh
             {
                 _error = null;
                 Interlocked.Exchange(ref _lastInSync, clock.GetTimestamp());
+                _isRestarting = false;
             }
         }
         changed.Notify();

@@ -218,8 +218,10 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
                 .SelectMany(same => Enumerable.Repeat(same.Key?.Open().Number ?? 0, same.Count()))
                 .Order(),
         ];
-        long credible = Math.Max(fleet.Latest?.Number ?? 0, numbers[(numbers.Length - 1) / 2]);
-        return 1 + numbers.Last(number => number <= credible + plausibleLead);
+        // Nodes that catch up in a rollout of their own lack the latest record, which its members may yet send them.
+        long latest = fleet.Latest?.Number ?? 0;
+        long credible = Math.Max(latest, numbers[(numbers.Length - 1) / 2]);
+        return 1 + Math.Max(latest, numbers.Last(number => number <= credible + plausibleLead));
     }
 
     private int Publication()
