@@ -29,9 +29,11 @@ internal sealed class ForeignFiles(ServerKind kind, IEnumerable<IEnumerable<stri
     private static readonly string[] OfMysql =
     [
         .. "ibdata* ib_* ibtmp* undo* aria_log* *.ibd *.ibu *.cnf.backup auto.cnf mysqld-auto.cnf *.pem *.pid *.err".Split(' '),
-        .. "*.index *.idx *.state *.info *_info *.flag *-slow.log ddl_recovery*.log tc.log *.sock *.sock.lock".Split(' '),
-        "vmproxy-*",
+        .. "*.index *.idx *.state *.info *_info *.flag *.sock *.sock.lock vmproxy-*".Split(' '),
     ];
+
+    // Options choose these names, and logrotate extends them. They are the server's if they belong to the folder's owner.
+    private static readonly string[] TextLogs = ["*.log", "*.log.*", "*.log-*"];
 
     private static readonly string[] OfSchema =
     [
@@ -90,9 +92,12 @@ internal sealed class ForeignFiles(ServerKind kind, IEnumerable<IEnumerable<stri
             : [.. Directory.GetFileSystemEntries(folder.PathOf("")).Select(entry => Path.GetFileName(entry))];
     }
 
+    private static bool HasOwnerOfFolder(string folder, string name) =>
+        FileStatus.Read($"{folder}/{name}", followsLink: false)?.User == FileStatus.Read(folder, followsLink: false)?.User;
+
     private static bool IsClosedToOwner(string folder, string name) =>
         FileStatus.Read($"{folder}/{name}", followsLink: false) is { } entry
-        && entry.User != FileStatus.Read(folder, followsLink: false)?.User
+        && !HasOwnerOfFolder(folder, name)
         && !entry.Mode.HasFlag(UnixFileMode.OtherRead);
 
     private static IEnumerable<string> InMysql(string folder, string name)
@@ -101,6 +106,8 @@ internal sealed class ForeignFiles(ServerKind kind, IEnumerable<IEnumerable<stri
             return [];
         if (FileStatus.Read($"{folder}/{name}", followsLink: false) is not { IsFolder: true })
         {
+            if (Matches(TextLogs, name) && HasOwnerOfFolder(folder, name))
+                return [];
             bool isLog = Path.GetExtension(name) is { Length: 7 } number && number[1..].All(char.IsAsciiDigit);
             return isLog || Matches(OfMysql, name) ? [] : [name];
         }

@@ -3,6 +3,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
+using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Hosting;
@@ -155,6 +156,7 @@ public sealed class DataPathsTests : IAsyncLifetime
     [InlineData("Mysql", "", "ibdata1 shop/t.ibd .vmproxy/ibdata1 second/ibdata1", "second")]
     [InlineData("Mysql", "", "vm-bin.000001 vm-bin.index ib_logfile0 #innodb_redo/a dump.20270101", "dump.20270101")]
     [InlineData("Mysql", "", "shop/db.opt shop/t.CSV shop/out.csv undone/a.cfg lost+found/#12", "lost+found shop/out.csv undone")]
+    [InlineData("Mysql", "", "ddl.log tc.log slow.log error.log.1.gz general.log-20270101 app.logic", "app.logic")]
     [InlineData("Postgresql", "", "PG_VERSION server.crt", "")]
     public void ForeignFiles_AreThoseThatTheServerDoesNotUse(string kind, string line, string files, string foreign)
     {
@@ -171,6 +173,18 @@ public sealed class DataPathsTests : IAsyncLifetime
                         [line],
                     ]
                 ).In(folder).Order()));
+    }
+
+    [Fact]
+    public void ForeignFiles_LogOfAnotherUser_IsNotTheServers()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "Only root can give a file to another user.");
+        string folder = _host.CreateSubdirectory("logs").FullName;
+        File.WriteAllText(folder + "/slow.log", "");
+        File.WriteAllText(folder + "/backup.log", "");
+        Assert.True(FileOwner.TryGive(folder + "/backup.log", 65534, 65534));
+
+        Assert.Equal(["backup.log"], new ForeignFiles(ServerKind.Mysql, []).In(folder));
     }
 
     [Theory]
