@@ -19,6 +19,12 @@ internal sealed class Check(ServerPair servers)
         {
             return Decide(history);
         }
+        catch (HookException error) when (Server.IsDenial(error))
+        {
+            // The target has just applied the restore of a dump, after the accounts were repaired.
+            servers.Dispose();
+            return Decide(history);
+        }
         catch (Exception error) when (Hook.IsExpected(error) && !servers.Cutover.RunsInTarget && MayHaveRestarted())
         {
             servers.Dispose();

@@ -26,6 +26,7 @@ public abstract class LiveServerStory(bool isMariadb) : FollowerStory(isMariadb)
         await AlterInComparisonAsync();
         await FailRebuildsAsync();
         await InterruptRebuildsAsync();
+        await DropAccountInCheckAsync();
         await RestoreAllDatabasesAsync();
     }
 
@@ -155,6 +156,21 @@ public abstract class LiveServerStory(bool isMariadb) : FollowerStory(isMariadb)
 
     private async Task<string> TryDdlAsync(string statement) =>
         ErrorOf(await New.TrySqlAsync($"SET lock_wait_timeout = 5; {statement}"));
+
+    // The lock stops the check between its first logins and its later ones.
+    private async Task DropAccountInCheckAsync()
+    {
+        await FollowToVerdictAsync();
+        Task<Output> check;
+        await using (await New.OpenSessionAsync("LOCK TABLES mysql.plugin WRITE"))
+        {
+            check = Application.CheckAsync("1.0");
+            await New.WaitForAsync("SELECT 1 FROM information_schema.processlist WHERE state LIKE 'Waiting for table%' LIMIT 1");
+            await New.SqlAsync("DROP USER vmproxy@localhost, vmproxy@'127.0.0.1', vmproxy@'169.254.77.1'");
+            await Old.WaitForAsync("SELECT COUNT(*) = 0 FROM mysql.user WHERE user = 'vmproxy'");
+        }
+        Record("account dropped in the check", ErrorOf(await check));
+    }
 
     private async Task RestoreAllDatabasesAsync()
     {

@@ -101,6 +101,9 @@ public abstract class LiveServerTests(LiveServerStory story)
         Assert.Contains("sql_log_bin", story.Get<Readiness>("reverted").Message);
 
     [Fact]
+    public void Check_FollowerLosesOurAccountMeanwhile_Passes() => Assert.Empty(story["account dropped in the check"]);
+
+    [Fact]
     public void Rollback_AfterARestoreWithoutOurAccount_ServesTheData() => Assert.Equal("1\n2", story["restored"]);
 
     private void AssertNotReady(string step, string id)
