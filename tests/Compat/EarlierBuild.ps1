@@ -15,8 +15,10 @@ function Build-Commit {
     try {
         $null = Invoke-Tool git clone --quiet --shared --no-checkout $repository $checkout
         $null = Invoke-Tool git -C $checkout checkout --quiet --detach $hash
-        # It is built with this checkout's SDK, which has newer warnings.
+        # It is built with this checkout's SDK, which has newer warnings, and needs no older native compiler then.
         Copy-Item -LiteralPath "$repository/global.json" -Destination $checkout
+        $projects = Get-ChildItem -LiteralPath $checkout -Recurse -File | Where-Object Extension -In .csproj, .ps1
+        $null = Invoke-Tool sed --in-place 's/net10[.]0/net11.0/g' @($projects.FullName)
         Set-Content -LiteralPath "$checkout/Directory.Build.rsp" -Value '-p:TreatWarningsAsErrors=false'
         # Commits that have no quick build ignore the switch.
         & (Join-Path $PSHOME pwsh) -NoProfile -File "$checkout/build.ps1" Build -Optimized | Out-Host

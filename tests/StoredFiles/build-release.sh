@@ -38,6 +38,8 @@ done
 
 # From 0.5.0 on, the daemon's file ends with the guests' native agent, its length in 8 bytes, and a signature.
 if [ -e out/vmproxy/vmproxy ] && [ -d src/VersionManager.Agent ]; then
+    # Only the SDK's own framework is sure to have a native compiler and runtime of one version.
+    sed -i 's/net10[.]0/net11.0/g' Directory.Build.props src/*/*.csproj
     dotnet publish src/VersionManager.Agent --use-current-runtime --output agent "${options[@]}" >&2 9>&-
     perl -0777 -ne 'print $_, pack("q<", length), "vmagent\n"' agent/vmagent >>out/vmproxy/vmproxy
 fi
