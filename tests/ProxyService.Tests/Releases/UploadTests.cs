@@ -105,7 +105,8 @@ public sealed partial class UploadTests
             NodeHarness.Cancellation
         );
         await connection.Writer.WriteAsync(files.AsMemory(0, 50_000), NodeHarness.Cancellation);
-        await Wait.UntilAsync(() => Directory.GetFiles(Blobs(node)).Length > 0, () => "No file has begun to come.");
+        string digest = large.Manifest.Files.Single(file => file.Path == "data/large").Sha256;
+        await Wait.UntilAsync(() => Directory.GetFiles(Blobs(node), $"{digest}*").Length > 0, () => "The file has not begun.");
         await node.MissingAsync(TestRelease.Of("router", "1.0", ("data/other", "of another operator")));
         await connection.Writer.WriteAsync(files.AsMemory(50_000), NodeHarness.Cancellation);
         await connection.Writer.CompleteAsync();

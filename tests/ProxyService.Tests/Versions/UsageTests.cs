@@ -13,7 +13,9 @@ namespace VersionManager.ProxyService.Tests.Versions;
 public sealed class UsageTests
 {
     private static readonly TestRelease One = TestRelease.Of("router", "1.0");
-    private static readonly DateTimeOffset Time = DateTimeOffset.Parse("2030-01-01T00:00:00Z", null);
+
+    // Before the start of the node's clock, because users are listed by their last use.
+    private static readonly DateTimeOffset Time = DateTimeOffset.Parse("2029-12-31T23:59:59Z", null);
 
     [Fact]
     public async Task Usage_OfAVersion_HasCountersAndUsers()
