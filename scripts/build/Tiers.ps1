@@ -45,6 +45,8 @@ function Set-ExhaustiveRun {
             'Long.FirewallAccess' { '2h' }
             '*.Compose*' { '3h' }
             '*.ServiceFaults' { '90m' }
+            'Long.CutoverDemos' { '90m' }
+            'DataSafety.DatabaseUpgrade*' { '2h' }
             # Its first run builds three releases.
             'DataSafety.StoredHost' { '90m' }
             default { $suite.TimeLimit }

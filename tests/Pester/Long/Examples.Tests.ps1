@@ -62,9 +62,9 @@ Describe '<Name>: <Code>' -Tag Long -ForEach ($examples + $topic) {
     }
 
     BeforeEach {
-        # A fake node runs shell commands on this machine, so these would use its Docker and its apt.
-        if ($Code -match ' -(ComposeFile|BuildNode) ') {
-            Set-ItResult -Skipped -Because 'it needs a real host, which the scenarios Compose and Mariadb provide'
+        # A fake node runs shell commands on this machine, so these would use its Docker, its apt and its units.
+        if ($Code -match ' -(ComposeFile|BuildNode|Program) ') {
+            Set-ItResult -Skipped -Because 'it needs a real host, which the scenarios Compose, Mariadb and ServiceUpgrade provide'
         }
         Set-World $nodes
         if ($Code -match '-AppFolder|-AppSetting|-AppGateway') { Set-FakeAnswer $nodes 'GET /v1/node' (New-FakeNodeInfo) }

@@ -169,3 +169,23 @@ Context 'a program that starts as root, and saves its state only when it stops' 
         Invoke-Host $machine 'stat -c %U /usr/local/counter /usr/local/counter/count' | Should -Be nobody, nobody
     }
 }
+
+Context 'a host whose own daemon requires signatures' {
+    BeforeAll {
+        $key = "$TestDrive/publisher"
+        $null = Invoke-Tool ssh-keygen -q -t ed25519 -N '' -f $key
+        $null = Install-VmNode -Node $machine.Name -AllowedSigner "$key.pub" -ErrorAction Stop 3>$null 6>$null
+    }
+
+    It 'is refused without a key' {
+        "$((Invoke-Upgrade $newer).Errors)" | Should -BeLike '*-SigningKey*~/.ssh/vm-publisher*'
+    }
+
+    It 'is upgraded with the key, and keeps its daemon' {
+        Assert-Done ($newer + @{ SigningKey = $key })
+
+        Get-RunningProgram store | Should -Be $newer.Program
+        Invoke-Store get first | Should -Be 1
+        (Get-VmNode $machine.Name).RequiresSignature | Should -BeTrue
+    }
+}
