@@ -10,4 +10,14 @@ export PGCONNECT_TIMEOUT=120
 while :; do
     while insert; do sleep 0.1; done | run open
 done &
-while sleep 0.3; do insert | run new & done
+cd "$(mktemp -d)" && touch loop || exit
+number=0
+while sleep 0.3; do
+    # Logins would pile up on a slow machine. So each client has a file, and up to 10 overlap only while held, in TCP's state 02.
+    set -- *
+    [ $# -le 10 ] || continue
+    [ $# -eq 1 ] || [ $(($# - 1)) -le "$(grep -c ' 02 ' /proc/net/tcp)" ] || continue
+    number=$((number + 1))
+    : >"$number"
+    { insert | run new; rm "$number"; } &
+done

@@ -44,7 +44,8 @@ networks: { inner: { internal: true } }
         Invoke-Project "$Variables vmcompose $Arguments 2>&1"
         Wait-Write
         $log = Get-ClientLog
-        $log -match '^new failed' | Should -BeNullOrEmpty
+        # A session that outlasts the drain counts as an open connection. LateClient.ps1 tests the drain.
+        $log -match '^new failed' -notmatch 'terminating connection due to administrator command' | Should -BeNullOrEmpty
         @($log -match '^open failed').Count - $before | Should -Be (2 * $Pauses)
         $stored = [Collections.Generic.HashSet[string]]::new([string[]](Invoke-Query 'TABLE written'))
         $acknowledged = $log -match ' ok ' -replace '.* '
