@@ -10,11 +10,12 @@ $script:FullTierClasses = @(
     'PostgresqlApplication', 'PostgresqlCron', 'PostgresqlExtension', 'PostgresqlPooler', 'PostgresqlPoolerAdoption'
     'PostgresqlPostgis'
     # Many switches or long waits for few cases.
-    'EtcdClusterRecovery', 'EtcdDifferential', 'MariadbReplicas', 'PostgresqlConsumers', 'PostgresqlDefinition'
-    'PostgresqlDifferential', 'PostgresqlFullRollback', 'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlSortOrder'
-    'PostgresqlRestart'
-    'MariadbLiveServer', 'MariadbWeek', 'MysqlLiveServer', 'MysqlWeek'
-    'PostgresqlLiveServer', 'PostgresqlRemovedFeature', 'PostgresqlStaleVersion', 'PostgresqlStall', 'PostgresqlWeek'
+    'EtcdClusterComparison', 'EtcdClusterRecovery', 'EtcdDifferential'
+    'MariadbApplier', 'MariadbLiveServer', 'MariadbReplicas', 'MariadbWeek', 'MysqlLiveServer', 'MysqlVerification', 'MysqlWeek'
+    'PostgresqlAbort', 'PostgresqlConsumers', 'PostgresqlDefinition', 'PostgresqlDifferential', 'PostgresqlFootprint'
+    'PostgresqlFullRollback', 'PostgresqlImported', 'PostgresqlKnownBug', 'PostgresqlLateDdl', 'PostgresqlLiveServer'
+    'PostgresqlOwnedCode', 'PostgresqlPageOfSmallTable', 'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlRemovedFeature'
+    'PostgresqlRestart', 'PostgresqlSortOrder', 'PostgresqlStaleVersion', 'PostgresqlStall', 'PostgresqlWeek'
 )
 
 function Test-FullTierClass {

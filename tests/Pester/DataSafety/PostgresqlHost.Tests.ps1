@@ -57,4 +57,4 @@ foreach ($part in 'Layouts', 'Conformance') {
     Describe $part -Tag DataSafety { . "$PSScriptRoot/PostgresqlHost/$part.ps1" }
 }
 # This part uninstalls the daemon.
-Describe 'Upgrades' -Tag DataSafety, CI { . "$PSScriptRoot/PostgresqlHost/Upgrades.ps1" }
+Describe 'Upgrades' -Tag DataSafety { . "$PSScriptRoot/PostgresqlHost/Upgrades.ps1" }
