@@ -41,7 +41,7 @@ internal readonly record struct HeapPage(int Rows, bool HasToast)
             (int offset, int state) = (pointer & 0x7FFF, (pointer >> 15) & 3);
             if (state != NormalPointer)
                 continue;
-            if (offset + RowHeaderSize > page.Length)
+            if (offset < end || offset + RowHeaderSize > page.Length)
                 return null;
             var flags = (RowFlags)BinaryPrimitives.ReadUInt16LittleEndian(page[(offset + MaskOffset)..]);
             if (IsVisible(flags) is not bool isVisible)

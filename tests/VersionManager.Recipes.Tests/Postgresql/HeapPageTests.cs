@@ -34,6 +34,16 @@ public sealed class HeapPageTests
         Assert.Null(HeapPage.Read(page));
     }
 
+    [Fact]
+    public void Read_RowThatStartsInTheHeader_IsNull()
+    {
+        byte[] page = PageWith(Frozen);
+        BinaryPrimitives.WriteUInt16LittleEndian(page.AsSpan(24), 0x8000 | 16);
+        BinaryPrimitives.WriteUInt16LittleEndian(page.AsSpan(16 + 20), Frozen);
+
+        Assert.Null(HeapPage.Read(page));
+    }
+
     [Theory]
     [InlineData(0, 0xFF, true)] // the WAL position
     [InlineData(8, 0xFF, true)] // the checksum
