@@ -19,10 +19,7 @@ internal static class ComposeParsers
         string hosts = HoldPlan.WithoutPins(text, "tag") + "\n";
         if (HoldPlan.WithoutPins(hosts + HoldPlan.Pins(new("n", ["10.0.0.2"], lines, false), "tag", []), "tag") != hosts)
             throw new InvalidOperationException("A pinned name has changed the other lines.");
-        foreach (
-            Action<string[]> parse in (Action<string[]>[])
-                [words => new CommandLine(words).Read(), words => ServiceDecision.Arguments(words)]
-        )
+        foreach (Action<string[]> parse in (Action<string[]>[])[ReadCommandLine, words => ServiceDecision.Arguments(words)])
         {
             try
             {
@@ -33,5 +30,13 @@ internal static class ComposeParsers
                 // It is refused.
             }
         }
+    }
+
+    // As in vmcompose. With --help, the parser reports no errors.
+    private static void ReadCommandLine(string[] words)
+    {
+        var line = new CommandLine(words);
+        if (!line.TryShowHelp(TextWriter.Null))
+            line.Read();
     }
 }
