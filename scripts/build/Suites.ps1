@@ -6,7 +6,7 @@ function New-Suite {
     [pscustomobject]@{
         Name = $Name; Program = $Program; Arguments = $Arguments; Process = $null; Clock = $null
         TimeLimit = '30m'; Environment = @{}; IsScenario = $Name -match '^(DataSafety|Long)\.'
-        PesterTag = @(); PesterPath = $null
+        PesterTag = @(); PesterPath = $null; RunsAlone = $false
         Log = Join-Path $out "test-results/$Name.log"; Results = Join-Path $out "test-results/$Name.xml"
     }
 }
@@ -111,7 +111,7 @@ function Get-OrderedSuite {
         'Mariadb'
     $long = 'Pester.Integration', 'ProxyService.Integration', 'Pester.Unit', 'ProxyService.Tests'
     $long += $scenarios -replace '^', 'DataSafety.'
-    $Suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name
+    $Suites | Sort-Object { -not $_.RunsAlone }, { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name
 }
 
 # What the scenarios and server cases need besides the product.

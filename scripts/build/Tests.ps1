@@ -28,6 +28,7 @@ function Invoke-Suite {
             while ($waiting.Count -gt 0 -and $running.Count -lt 3) {
                 $next = $running.Where({ $_.IsScenario }).Count -lt 2 ? 0 : $waiting.FindIndex({ -not $args[0].IsScenario })
                 $next = [math]::Max($next, 0)
+                if ($running.Count -gt 0 -and ($running[0].RunsAlone -or $waiting[$next].RunsAlone)) { break }
                 $running.Add((Start-Suite $waiting[$next]))
                 $waiting.RemoveAt($next)
             }

@@ -41,4 +41,15 @@ Describe 'The runner of suites' -Tag Unit {
 
         (Invoke-Suite $suites).Failed | Should -Be 0, 0, 0, 0
     }
+
+    It 'starts no suite beside one that runs alone' {
+        $suites = @(
+            New-ShellSuite before -Command "sleep 0.5; touch $TestDrive/before"
+            New-ShellSuite alone -Command "test -e $TestDrive/before && sleep 0.5 && touch $TestDrive/alone"
+            New-ShellSuite after -Command "test -e $TestDrive/alone"
+        )
+        $suites[1].RunsAlone = $true
+
+        (Invoke-Suite $suites).Failed | Should -Be 0, 0, 0
+    }
 }
