@@ -130,11 +130,12 @@ public abstract partial class VmCmdlet
         {
             return prompt();
         }
-        // pwsh's console fails so at the end of its input.
-        catch (NullReferenceException) when (Console.IsInputRedirected)
+        // pwsh's console fails so with -NonInteractive, and at the end of its input.
+        catch (Exception error)
+            when (error is PSInvalidOperationException || (error is NullReferenceException && Console.IsInputRedirected))
         {
             string option = GetType().GetProperty("Force") is null ? "-Confirm:$false" : "-Force";
-            string message = $"The confirmation got no answer, because the input has ended. In a script, add {option}.";
+            string message = $"The confirmation got no answer, because this shell cannot read one. In a script, add {option}.";
             RefuseArgument(message, nameof(Contracts.Control.ProblemCode.InvalidRequest), ErrorCategory.InvalidOperation, null);
             throw;
         }

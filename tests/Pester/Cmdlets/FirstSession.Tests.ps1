@@ -70,6 +70,19 @@ Describe 'Stop-AppVersion of a version that no node has' -Tag Unit {
     }
 }
 
+Describe 'A confirmation in a shell that is not interactive' -Tag Unit {
+    It 'changes nothing, and names the option that skips it' {
+        Reset-FakeNode $node
+        $script = "Import-Module '$module'; Connect-VmNode $name -ConfigPath '$($node.configPath)' | Remove-AppSetting web KEY"
+
+        $said = & $pwsh[0] $pwsh[1..9] -NoProfile -NonInteractive -Command $script 2>&1
+
+        $LASTEXITCODE | Should -Be 1
+        "$said" | Should -BeLike '*got no answer*In a script, add -Force.*'
+        Get-FakeRequest $node -Changing | Should -BeNullOrEmpty
+    }
+}
+
 Describe 'Completion in a new session' -Tag Unit {
     BeforeAll {
         $before = $env:XDG_DATA_HOME, $env:HOME
