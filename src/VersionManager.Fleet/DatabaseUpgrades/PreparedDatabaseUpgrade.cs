@@ -142,7 +142,7 @@ internal sealed record PreparedDatabaseUpgrade(UpgradeGoal Goal, UpgradeHost[] H
             UpgradeStep.Export => plan.HandsOverByReplication
                 ? $"Move {wanted} to a service of the host ({pauses})."
                 : $"Restart {wanted} as a service of the host ({pauses}).",
-            UpgradeStep.RemoveDaemon => "Remove the temporary daemon. Socket connections that have just waited are closed again.",
+            UpgradeStep.RemoveDaemon => "Remove the temporary daemon. This closes Unix socket connections that it has held.",
             _ => null,
         };
     }
