@@ -78,10 +78,12 @@ internal sealed class GuestStarter(
             table.Note(guest, record => record with { Process = process });
             supervisor.Watch(guest);
             ForeignFolders.Cover(options, table.Guests);
+            // The agent reports its boot over the guest's link, which passes the host's input rules.
+            const string Advice = "If the host has a firewall, run the commands that Test-VmNode shows.";
             Task booted = guest.Channel.WaitForAsync(GuestStage.Booted, both.Token);
             await links.KeepWhileAsync(
                 guest,
-                GuestWait.BeforeEndAsync(guest, booted, options.BootTimeout, "boot", time),
+                GuestWait.BeforeEndAsync(guest, booted, options.BootTimeout, "boot", time, Advice),
                 both.Token
             );
             table.Note(guest, record => record with { Stage = GuestStage.Booted });

@@ -12,7 +12,14 @@ internal static class GuestWait
     /// <summary>Awaits <paramref name="work"/>.</summary>
     /// <exception cref="GuestException">The guest ended first, or did not <paramref name="what"/> within
     /// <paramref name="timeout"/>.</exception>
-    public static async Task BeforeEndAsync(Guest guest, Task work, TimeSpan timeout, string what, TimeProvider time)
+    public static async Task BeforeEndAsync(
+        Guest guest,
+        Task work,
+        TimeSpan timeout,
+        string what,
+        TimeProvider time,
+        string? advice = null
+    )
     {
         using var late = new CancellationTokenSource();
         Task first = await Task.WhenAny(work, guest.Ended, Task.Delay(timeout, time, late.Token));
@@ -22,9 +29,9 @@ internal static class GuestWait
         else if (first == guest.Ended)
             throw new GuestException(ProblemCode.GuestFailed, WhyEnded(guest));
         else
-            throw new GuestException(
-                ProblemCode.DeadlineExceeded,
-                $"The guest did not {what} within {timeout.TotalSeconds:0.#} s. {guest.LastOutput()}".Trim()
-            );
+        {
+            string?[] parts = [$"The guest did not {what} within {timeout.TotalSeconds:0.#} s.", advice, guest.LastOutput()];
+            throw new GuestException(ProblemCode.DeadlineExceeded, string.Join(' ', parts.OfType<string>()).Trim());
+        }
     }
 }

@@ -25,6 +25,15 @@ Describe 'A host with ufw' -Tag Long {
         Remove-VmTestbed -Name "ufw-$PID"
     }
 
+    It 'names the remedy when a guest cannot boot without those commands' {
+        $null = New-Item -ItemType Directory "$TestDrive/idle"
+        $null = New-AppRelease "$TestDrive/idle" idle 1.0 '/usr/bin/sleep', '1000' | Publish-AppVersion -Node $nodes[0]
+
+        Wait-Until -TimeoutSeconds 90 -Because 'the boot times out' {
+            (Get-AppUpgrade idle -Node $nodes[0]).Reason -like '*did not boot*firewall*Test-VmNode*'
+        }
+    }
+
     It 'needs no further rule after the printed commands' {
         foreach ($index in 0, 1) { $null = Invoke-Host $machines[$index] (Get-Advice $nodes[$index]) }
 
