@@ -185,6 +185,8 @@ public abstract partial class FlowCacheBehaviour(OffloadedNetwork network)
     public async Task Streams_WhileTheDaemonIsKilledAndStartedAgain_GoOn()
     {
         const int Port = 7011;
+        // An earlier test's streams stay half-open if they ended while the next test had removed the filters.
+        long before = (await Network.A.SettledUsageAsync("1.0"))["OpenFlows"];
         using IDisposable server = Network.B["1.0"].ServeTagged(Port, "1.0");
         using Socket client = await Network.A["1.0"].ConnectAsync(Network.B.Address, Port),
             // The first to a port meets the rules, this one did not.
@@ -198,7 +200,7 @@ public abstract partial class FlowCacheBehaviour(OffloadedNetwork network)
         await Network.A.Router.DoAsync("start " + Network.A.Table("1.0", "1.0", "2.0"));
         await ExchangeAsync(client);
         await ExchangeAsync(second);
-        Assert.Equal(2, (await Network.A.UsageAsync("1.0"))["OpenFlows"]);
+        Assert.Equal(before + 2, (await Network.A.UsageAsync("1.0"))["OpenFlows"]);
         await OffloadedNetwork.MeetAsync(Network.A, Network.B);
         await Wait.UntilAsync(
             () => Task.FromResult(Network.A.IsCarried("1.0", Network.B.Address)),
