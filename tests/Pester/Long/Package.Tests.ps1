@@ -15,11 +15,13 @@ BeforeAll {
     Copy-Item $node.KeyFile "$folder/key"
     Copy-Item $node.KnownHostsPath "$folder/known_hosts"
     chown -R nobody $folder
+    # The tool manifest's pwsh runs on the SDK's newer runtime.
+    $runtime = "DOTNET_ROOT=$env:DOTNET_ROOT", 'DOTNET_ROLL_FORWARD=Major'
 
     function Invoke-AsOperator([scriptblock] $Script) {
         $command = "`$ErrorActionPreference = 'Stop'; `$address = '$($node.Address)'; $Script"
         $output = setpriv --reuid=nobody --regid=nogroup --clear-groups env -i -C $folder HOME=$folder PATH=/usr/bin:/bin `
-            NO_COLOR=1 DOTNET_ROOT=$env:DOTNET_ROOT "$folder/pwsh/pwsh" -NoProfile -NonInteractive -Command $command 2>&1
+            NO_COLOR=1 $runtime "$folder/pwsh/pwsh" -NoProfile -NonInteractive -Command $command 2>&1
         $LASTEXITCODE | Should -Be 0 -Because ($output -join "`n")
         $output
     }
@@ -97,7 +99,7 @@ Describe 'The companion package' -Tag Long {
             $step = [regex]::Match($workflow, "- name: $Name\n(?: {8}.*\n)*? {8}run: \|\n((?: {10}.*\n)+)")
             $step.Success | Should -BeTrue -Because "the workflow has the step '$Name'"
             $output = env -i -C "$runner/work" HOME=$runner "PATH=$folder/pwsh:/usr/sbin:/usr/bin:/sbin:/bin" NO_COLOR=1 `
-                DOTNET_ROOT=$env:DOTNET_ROOT "RUNNER_TEMP=$runner/temp" "PACKAGES=file://$folder/repository" `
+                $runtime "RUNNER_TEMP=$runner/temp" "PACKAGES=file://$folder/repository" `
                 bash -e -c ('sudo() { "$@"; }; ' + $step.Groups[1].Value) 2>&1
             $LASTEXITCODE | Should -Be 0 -Because ($output -join "`n")
             $output
