@@ -26,6 +26,8 @@ BeforeAll {
 
     function Restart-Host {
         $null = Invoke-Host @login 'systemd-run --on-active=1 systemctl reboot'
+        # The shared connection may not notice the reboot.
+        Get-Item "$folder.ssh-*" | ForEach-Object { ssh -F /dev/null -S $_ -O exit n1 2>$null }
         $script:tunnel.WaitForExit(1800000) | Should -BeTrue
         Connect-Host
     }
