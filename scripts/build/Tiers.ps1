@@ -2,8 +2,8 @@
 
 # The classes of server cases that CI leaves out. A new class is in CI until it is listed here.
 $script:FullTierClasses = @(
-    # Earlier releases. CI has the newest one's recipes, and the stored data of the others.
-    'RedisCompatibility', 'ReleasedFollower'
+    # The recipes of earlier releases. CI opens the data that those have stored.
+    'RedisCompatibility', 'ReleasedFollower', 'StoredRecipe'
     # CI has their counterparts for MariaDB.
     'MysqlCase', 'MysqlCatalog', 'MysqlDifferential', 'MysqlHostJob'
     # Programs beside PostgreSQL.
