@@ -74,9 +74,9 @@ Describe 'The pause benchmark' -Tag Long {
 
 Describe 'The upgrade benchmark' -Tag Long {
     It 'reports the command and both peers' {
-        $null = Invoke-Script 'bench/Start-UpgradeBenchmark.ps1' '-Scale', 1, '-Results', $TestDrive
+        $null = Invoke-Script 'bench/Start-UpgradeBenchmark.ps1' '-Scale', 1, '-Rounds', 1, '-Results', $TestDrive
         $samples = Get-Content (Join-Path $TestDrive 'upgrade.json') | ConvertFrom-Json
-        $samples.Figures.'clients wait (ms)' -gt 0 | Should -HaveCount 3
+        $samples.Figures.'longest wait (ms)' -gt 0 | Should -HaveCount 3
         $samples.Table | Should -Match '^\d+ MB$'
     }
 }
