@@ -77,7 +77,7 @@ Describe 'The upgrade benchmark' -Tag Long {
         $null = Invoke-Script 'bench/Start-UpgradeBenchmark.ps1' '-Scale', 1, '-Rounds', 1, '-Results', $TestDrive
         $samples = Get-Content (Join-Path $TestDrive 'upgrade.json') | ConvertFrom-Json
         $samples.Figures.'longest wait (ms)' -gt 0 | Should -HaveCount 3
-        $samples.Table | Should -Match '^\d+ MB$'
+        $samples.Table | Should -Match '^1: \d+ MB$'
     }
 }
 
