@@ -40,15 +40,17 @@ function Set-ExhaustiveRun {
     param([object[]] $Suites)
     foreach ($suite in $Suites) {
         $suite.Environment.VM_ALL_FAULTS = '1'
-        # Six servers and their clients need both cores. With less, the daemons miss each other's heartbeats.
-        $suite.RunsAlone = $suite.Name -in 'Long.CutoverDemos', 'Long.MysqlDemos'
+        # These need both cores. With less, the demos' daemons miss each other's heartbeats, and a daemon on an emulated machine
+        # starts too slowly.
+        $suite.RunsAlone = $suite.Name -in 'Long.CutoverDemos', 'Long.MysqlDemos', 'Long.DebianUpgrade', 'Long.FirewallAccess'
         $suite.TimeLimit = switch -Wildcard ($suite.Name) {
             # These emulate a machine.
             'Long.DebianUpgrade' { '4h' }
             'Long.FirewallAccess' { '2h' }
             '*.Compose*' { '3h' }
             '*.ServiceFaults' { '90m' }
-            { $suite.RunsAlone } { '90m' }
+            'Long.CutoverDemos' { '90m' }
+            'Long.MysqlDemos' { '90m' }
             'DataSafety.DatabaseUpgrade*' { '2h' }
             # Its first run builds three releases.
             'DataSafety.StoredHost' { '90m' }

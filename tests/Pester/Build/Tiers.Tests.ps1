@@ -77,6 +77,16 @@ Describe 'The tiers' -Tag Unit {
         { Select-Suite $full $patterns } | Should -Not -Throw
     }
 
+    It 'give each suite one time limit, and both cores to those with an emulated machine' {
+        $suites = Get-FullTierSuite
+        $emulating = $suites | Where-Object { $_.PesterPath -and (Select-String -LiteralPath $_.PesterPath 'stock-vm\.sh') }
+
+        Set-ExhaustiveRun $suites
+
+        $suites.TimeLimit | Should -HaveCount $suites.Count
+        $emulating.RunsAlone | Should -Be $true, $true
+    }
+
     It 'list only classes that exist' {
         $full.Name -like 'ServerCases.*' -replace '^.*\.' | Sort-Object | Should -Be ($script:FullTierClasses | Sort-Object)
     }
