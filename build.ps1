@@ -217,7 +217,7 @@ function Invoke-Safety {
         [ValidateRange('Positive')]
         [int] $Count,
 
-        # Runs only the server cases and the parts of scenarios that CI runs.
+        # Runs only the class of server cases and the parts of scenarios that CI runs.
         [switch] $CI,
 
         # Uses the build of an earlier Test or Safety.

@@ -132,9 +132,8 @@ file /usr/share/java/postgresql.jar = libpostgresql-jdbc-java
 file /usr/lib/python3/dist-packages/psycopg_pool = python3-psycopg-pool
 file /usr/lib/python3/dist-packages/psycopg = python3-psycopg
 file /usr/share/java/zookeeper.jar = zookeeper'
-docker_needs='command iptables = iptables
-command musl-gcc = musl-tools'
-compose_needs=$docker_needs'
+compose_needs='command iptables = iptables
+command musl-gcc = musl-tools
 file /usr/sbin/dockerd = docker.io
 command docker-registry = docker-registry
 command bison = bison
@@ -199,7 +198,7 @@ needs() {
     esac
     case $task in
         demo) web_needs "$arguments" ;;
-        safety) if [[ $arguments == *\ -ci* ]]; then echo "$docker_needs"; else echo "$compose_needs"; fi ;;
+        safety) [[ $arguments == *\ -ci* ]] || echo "$compose_needs" ;;
         test) [[ $arguments != *integration* ]] || printf '%s\n' "$integration_needs" ;;
         recipes)
             web_needs 'django nodejs grpc nginx'

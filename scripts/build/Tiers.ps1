@@ -1,38 +1,18 @@
 # Divides the suites of Suites.ps1 between CI and the full tier. CI also runs every suite of the test task.
 
-# The classes of server cases that CI leaves out. A new class is in CI until it is listed here.
-$script:FullTierClasses = @(
-    # The recipes of earlier releases. CI opens the data that those have stored.
-    'RedisCompatibility', 'ReleasedFollower', 'StoredRecipe'
-    # CI has their counterparts for MariaDB.
-    'MysqlCase', 'MysqlCatalog', 'MysqlDifferential', 'MysqlHostJob'
-    # Programs beside PostgreSQL.
-    'PostgresqlApplication', 'PostgresqlCron', 'PostgresqlExtension', 'PostgresqlPooler', 'PostgresqlPoolerAdoption'
-    'PostgresqlPostgis'
-    # Many switches or long waits for few cases.
-    'EtcdClusterComparison', 'EtcdClusterRecovery', 'EtcdDifferential'
-    'MariadbApplier', 'MariadbLiveServer', 'MariadbReplicas', 'MariadbWeek', 'MysqlLiveServer', 'MysqlVerification', 'MysqlWeek'
-    'PostgresqlAbort', 'PostgresqlConsumers', 'PostgresqlDefinition', 'PostgresqlDifferential', 'PostgresqlFootprint'
-    'PostgresqlFullRollback', 'PostgresqlImported', 'PostgresqlKnownBug', 'PostgresqlLateDdl', 'PostgresqlLiveServer'
-    'PostgresqlOwnedCode', 'PostgresqlPageOfSmallTable', 'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlRemovedFeature'
-    'PostgresqlRestart', 'PostgresqlSortOrder', 'PostgresqlStaleVersion', 'PostgresqlStall', 'PostgresqlWeek'
-)
+# Opens the data that every release has stored.
+$script:CiClass = 'ServerCases.Compatibility.StoredData'
 
-function Test-FullTierClass {
-    param([object] $Suite)
-    ($Suite.Name -replace '^.*\.') -in $script:FullTierClasses
-}
-
-# What CI runs after the test task: the parts of scenarios that have the Pester tag CI, and most server cases.
+# What CI runs after the test task: the parts of scenarios that have the Pester tag CI, and one class of server cases.
 function Get-CiDataSuite {
     Get-FileSuite CI
-    Get-ServerSuite '-trait-', 'Servers=Debian' | Where-Object { -not (Test-FullTierClass $_) }
+    Get-ServerSuite '-trait-', 'Servers=Debian' | Where-Object Name -EQ $script:CiClass
 }
 
 # Everything else. A scenario runs whole, also if CI runs a part of it.
 function Get-FullTierSuite {
     Get-FileSuite Long, DataSafety
-    Get-ServerSuite '-trait-', 'Servers=Debian' | Where-Object { Test-FullTierClass $_ }
+    Get-ServerSuite '-trait-', 'Servers=Debian' | Where-Object Name -NE $script:CiClass
 }
 
 # Gives suites the settings for which CI has no time.

@@ -87,7 +87,8 @@ Describe 'The tiers' -Tag Unit {
         $emulating.RunsAlone | Should -Be $true, $true
     }
 
-    It 'list only classes that exist' {
-        $full.Name -like 'ServerCases.*' -replace '^.*\.' | Sort-Object | Should -Be ($script:FullTierClasses | Sort-Object)
+    It "open every release's stored data in CI" {
+        $ci.Name | Should -Contain ServerCases.Compatibility.StoredData
+        $ci.Name | Should -Contain DataSafety.StoredHost
     }
 }

@@ -16,7 +16,7 @@ Describe 'CurrentEngine' -Tag DataSafety -Skip:$lacksNewer {
     BeforeAll { $machine = New-DockerHost "compose-$PID" -Tag 15, 18 }
     AfterAll { Remove-DockerHost }
 
-    Context 'UpAndBack' { . "$PSScriptRoot/Compose/UpAndBack.ps1" -Tag CI }
+    Context 'UpAndBack' { . "$PSScriptRoot/Compose/UpAndBack.ps1" }
     Context 'PhysicalCopy' { . "$PSScriptRoot/Compose/PhysicalCopy.ps1" }
     Context 'LateClient' { . "$PSScriptRoot/Compose/LateClient.ps1" }
     Context 'PinnedNames' { . "$PSScriptRoot/Compose/PinnedNames.ps1" }

@@ -1,6 +1,4 @@
 # Up, back, up and finish, under clients in another container and at a published port.
-# The tests of the shortest way up and back get the tag.
-param([string[]] $Tag = @())
 
 . "$PSScriptRoot/Clients.ps1"
 
@@ -30,7 +28,7 @@ It 'changes nothing without a confirmation' {
     Get-Remnant | Should -BeNullOrEmpty
 }
 
-It 'upgrades, and the old version follows' -Tag $Tag {
+It 'upgrades, and the old version follows' {
     Write-Shop 18
 
     $output = Assert-Step 'upgrade --yes' -Major 18 -Pauses 2
@@ -41,7 +39,7 @@ It 'upgrades, and the old version follows' -Tag $Tag {
         Should -Not -Match 'cret \$x'
 }
 
-It 'lets clients create a table and a role while the old version follows' -Tag $Tag {
+It 'lets clients create a table and a role while the old version follows' {
     Invoke-Query "CREATE ROLE later LOGIN PASSWORD 'x'; CREATE TABLE later (id int PRIMARY KEY); INSERT INTO later VALUES (5)"
     Wait-Follower
 }
@@ -51,7 +49,7 @@ It 'refuses to finish with the old image in the file' {
     Invoke-Failing 'vmcompose finish --yes' | Should -Match '(?s)no longer describes.*1$'
 }
 
-It 'goes back in one pause, without a new copy' -Tag $Tag {
+It 'goes back in one pause, without a new copy' {
     Write-Shop 15
 
     $output = Assert-Step 'upgrade --yes' -Major 15 -Pauses 1
