@@ -46,8 +46,9 @@ function New-StoredRelease([string] $Recipe, [string] $Version, [string] $Folder
 # Archives leave out the recipes' program, which has many megabytes. This takes it from a build of their release, which is made
 # once in out/compat.
 function Get-ReleasedProgram([string] $Release) {
-    Import-Module "$PSScriptRoot/../Compat/VersionManager.Compat.psm1"
-    "$(Build-Commit -Commit $Release -Cache "$PSScriptRoot/../../out/compat")/vmproxy/vmrecipe"
+    $folder = "$PSScriptRoot/../../out/compat/$Release-native-recipes"
+    $null = Invoke-Tool "$PSScriptRoot/build-release.sh" --native $Release $folder VersionManager.Recipes
+    "$folder/vmproxy/vmrecipe"
 }
 
 # Puts a program into a stored release, and lists it in the manifest: the same source need not give the same bytes.
