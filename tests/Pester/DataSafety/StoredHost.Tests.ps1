@@ -19,6 +19,7 @@ $tests = {
         Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
         Import-TestedModule
         . "$PSScriptRoot/../../StoredFiles/RecipeData.ps1"
+        . "$PSScriptRoot/../../Compat/EarlierBuild.ps1"
         if (Get-Command micromamba -ErrorAction Ignore) { $null = Get-ProgramFolder mysql 1.0 }
         $program = $Guests -eq 'its own' ? (Get-ReleasedProgram $Release) : (Get-BuiltFile 'vmproxy/vmrecipe')
         $disk = $Switches ? @{ DiskMegabytes = 2048; DiskFileSystem = 'ext4' } : @{}
@@ -31,14 +32,17 @@ $tests = {
             Restore-StoredProgram $program "$each/release.json" "$each/tree"
         }
         $node = ($machine | Connect-VmNode).Name
-        $daemon = Get-BuiltFile 'vmproxy/vmproxy'
+        $testing = Convert-Path "$PSScriptRoot/../VersionManager.Testing"
+        # This build's module refuses the earlier daemon, so that one switches with its own module.
+        $earlier = Join-Path (Get-RepositoryFile out) "compat/$Release-module"
+        $operator = @{ HasModule = [bool]$Switches; Hosts = $machine; Earlier = $earlier }
         if ($Switches) {
-            $earlier = Join-Path (Get-RepositoryFile out) "compat/$Release-managed"
-            $output = & "$PSScriptRoot/../../StoredFiles/build-release.sh" $Release $earlier 2>&1
-            $LASTEXITCODE | Should -Be 0 -Because ($output -join "`n")
-            $daemon = "$earlier/vmproxy/vmproxy"
+            $null = Invoke-Tool "$PSScriptRoot/../../StoredFiles/build-release.sh" $Release $earlier `
+                ProxyService GatewayService VersionManager.Cmdlets
+            $null = Invoke-Tool install -D $program "$earlier/module/VersionManager/bin/linux-x64/vmrecipe"
         }
-        $null = Install-VmNode -Node $node -DaemonPath $daemon
+        $daemon = $Switches ? "$earlier/vmproxy/vmproxy" : (Get-BuiltFile 'vmproxy/vmproxy')
+        Invoke-EarlierModule $operator { param($Node, $Daemon) Install-VmNode -Node $Node -DaemonPath $Daemon } $node, $daemon
 
         # Replaces the daemon's file, and freezes the new one once it has begun to move the first data folder.
         function Start-LayoutChange {
@@ -69,11 +73,14 @@ $tests = {
 
     It 'runs <_> on this daemon' -ForEach $recipes {
         Skip-Unavailable $_
-        $recipe = $_
-        $null = Wait-Until { (Get-AppVersion $recipe -Node $node).State } -Is { $_ -eq 'Running' } -TimeoutSeconds 180 `
-            -Because "$recipe starts"
+        Invoke-EarlierModule $operator -ArgumentList $testing, $node, $_ -Script {
+            param($Testing, $Node, $Recipe)
+            Import-Module $Testing
+            Wait-Until { (Get-AppVersion $Recipe -Node $Node).State } -Is { $_ -eq 'Running' } -TimeoutSeconds 180 `
+                -Because "$Recipe starts"
+        }
 
-        Assert-Served $recipe started
+        Assert-Served $_ started
     }
 
     if ($Exported -eq '1.0') {
@@ -85,22 +92,30 @@ $tests = {
         }
     }
     else {
-        It 'switches <_> to a release of this build' -ForEach $recipes {
+        It 'switches <_> to a new release' -ForEach $recipes {
             Skip-Unavailable $_
             # A testbed's data folder is a file system of its own, out of which an export cannot rename.
             $null = Invoke-VmTestbedCommand $machine "mkdir -m 755 /var/lib/disk-$_"
-            $null = Set-AppFolder $_ Disk "/var/lib/disk-$_" -Node $node -ErrorAction Stop 3>$null
             $stored = "$($machine.Folder)/var/lib/vmproxy/releases/$_/1.0"
-            $old = Get-Content "$stored/release.json" | ConvertFrom-Json -AsHashtable
             rsync -r --exclude /recipe "$stored/tree/" "$TestDrive/$_"
-            $null = New-AppRelease "$TestDrive/$_" $_ 2.0 -Recipe $_ -User $old.user -Environment $old.environment `
-                -MigrationStart Manual 3>$null | Publish-AppVersion -Node $node | Wait-AppUpgrade -ErrorAction Stop 6>$null
-            $null = Switch-AppVersion $_ 2.0 -Node $node -MaxPause 0:03:00 -Force -ErrorAction Stop 3>$null 6>$null
+            # There is no way back to MySQL's recipe before 0.6.0.
+            $isOneWay = $_ -eq 'mysql' -and $Guests -eq 'its own' -and -not $Switches -and
+                $Release -in '2638c51', 'b53150a4', 'ccea9d24'
+            $consent = $isOneWay ? @{ Accept = 'NoRollback' } : @{}
+
+            Invoke-EarlierModule $operator -ArgumentList $testing, $node, $_, $stored, "$TestDrive/$_", $consent -Script {
+                param($Testing, $Node, $Recipe, $Stored, $Path, $Consent)
+                Import-Module $Testing
+                $old = Get-Content "$Stored/release.json" | ConvertFrom-Json -AsHashtable
+                Set-AppFolder $Recipe Disk "/var/lib/disk-$Recipe" -Node $Node -ErrorAction Stop 3>$null
+                New-AppRelease $Path $Recipe 2.0 -Recipe $Recipe -User $old.user -Environment $old.environment `
+                    -MigrationStart Manual 3>$null | Publish-AppVersion -Node $Node | Wait-AppUpgrade -ErrorAction Stop 6>$null
+                Switch-AppVersion $Recipe 2.0 -Node $Node -MaxPause 0:03:00 -Force @Consent -ErrorAction Stop 3>$null 6>$null
+                Wait-Until { (Get-AppTraffic $Recipe -Node $Node).Cutover.State -ne 'Running' } -TimeoutSeconds 120 `
+                    -Because 'the switch is cleaned up'
+            }
 
             Assert-Served $_ started, moved
-            $recipe = $_
-            Wait-Until { (Get-AppTraffic $recipe -Node $node).Cutover.State -ne 'Running' } -TimeoutSeconds 120 `
-                -Because 'the switch is cleaned up'
         }
 
         Context 'after a reboot' {
@@ -161,10 +176,11 @@ foreach ($each in $hosts) {
         elseif ($version -eq '1.0' -or $each.Release -ne '2638c51') {
             Describe $title -Tag DataSafety -ForEach $current -Fixture $tests
         }
+        $own = $each + @{ Guests = 'its own'; Exported = $version }
         if ($version -eq '2.0' -and $each.Release -in 'b53150a4', 'ccea9d24') {
             Describe 'The host that <Release> has imported and switched, with a power cut while its folders move' -Tag Long `
-                -ForEach ($current + @{ Switches = 'its own' }) -Fixture $tests
+                -ForEach ($own + @{ Switches = $true }) -Fixture $tests
         }
-        Describe $title -Tag Long -ForEach ($each + @{ Guests = 'its own'; Exported = $version }) -Fixture $tests
+        Describe $title -Tag Long -ForEach $own -Fixture $tests
     }
 }
