@@ -56,7 +56,9 @@ CREATE UNLOGGED TABLE cache AS SELECT 7 AS value;
 function Remove-Project {
     # A failed test may have left one suspended. The host has its own process ids.
     Invoke-Project 'pkill -KILL -f ''vmcompose (upgrade|finish|_[r]ecover)'' || :'
-    Invoke-Project 'docker ps -aq | xargs -r docker rm -fv; docker network prune -f' | Out-Null
+    # Its containers with --rm now remove themselves, and docker rm fails for one that has begun to.
+    Invoke-Project 'timeout 120 sh -c "until docker ps -aq | xargs -r docker rm -fv; do sleep 0.2; done"
+        docker network prune -f' | Out-Null
     Invoke-Project 'docker volume ls -q | xargs -r docker volume rm' | Out-Null
     Invoke-Project 'rm -rf /root/shop /var/lib/vmcompose/*; nft flush ruleset bridge'
 }
