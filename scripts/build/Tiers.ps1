@@ -32,8 +32,8 @@ function Set-ExhaustiveRun {
             'Long.CutoverDemos' { '90m' }
             'Long.MysqlDemos' { '90m' }
             'DataSafety.DatabaseUpgrade*' { '2h' }
-            # Its first run builds three releases.
-            'DataSafety.StoredHost' { '90m' }
+            # Its first run builds the programs of four releases.
+            'DataSafety.StoredHost' { '3h' }
             default { $suite.TimeLimit }
         }
     }
