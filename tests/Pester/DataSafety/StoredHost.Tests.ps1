@@ -33,7 +33,7 @@ $tests = {
         }
         $node = ($machine | Connect-VmNode).Name
         $testing = Convert-Path "$PSScriptRoot/../VersionManager.Testing"
-        # This build's module refuses the earlier daemon, so that one switches with its own module.
+        # This build's module refuses a daemon before 0.6.0, so the earlier release's module does the switch.
         $earlier = Join-Path (Get-RepositoryFile out) "compat/$Release-module"
         $operator = @{ HasModule = [bool]$Switches; Hosts = $machine; Earlier = $earlier }
         if ($Switches) {
